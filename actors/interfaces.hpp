@@ -47,19 +47,9 @@ struct AdoptCluster {
   auto fields() { return std::tie(cluster, initial); }
 };
 
-/// Calls that came together, in their order, and their answers in the same order.
-struct LogWriteGroup {
-  static constexpr const char* name = "LogWriteGroup";
-  std::vector<LogWrite> writes;
-};
-struct LogWrittenGroup {
-  static constexpr const char* name = "LogWrittenGroup";
-  std::vector<LogWritten> written;
-};
-
 // --- log store: owns the log; its own thread. Failures are caf::error of category StorageError,
 // see actors/storage_errors.hpp.
-using LogCalls = caf::typed_actor<
+using LogStoreActor = caf::typed_actor<
     // Makes one step of the durable stream durable. Answers in order, when it is synced (rule 2).
     caf::replies_to<LogWrite>::with<LogWritten>,
     // Reads entries back.
@@ -70,9 +60,6 @@ using LogCalls = caf::typed_actor<
     caf::replies_to<DiskSpaceRequest>::with<DiskSpace>,
     // RAFT.CLUSTER INIT.
     caf::replies_to<AdoptCluster>::with<ClusterId>>;
-/// Also takes writes by the group, and answers by the group: one message each way per sync. Either all of a
-/// group is written or nothing of it is known to be.
-using LogStoreActor = LogCalls::extend<caf::replies_to<LogWriteGroup>::with<LogWrittenGroup>>;
 
 // --- state machine: owns the data database; its own thread.
 struct DigestRequest {
@@ -124,7 +111,7 @@ struct WorkAside {
 using AsideActor = caf::typed_actor<caf::reacts_to<WorkAside>>;
 
 /// What the raft actor sees of storage: the union, with one error type (the adaptor).
-using StorageActor = LogCalls::extend_with<StateMachineActor>;
+using StorageActor = LogStoreActor::extend_with<StateMachineActor>;
 
 // --- snapshot builder: owns DIR/snapshots: builds, sends, receives; its own thread. It never speaks to the
 // network itself: what it says to other nodes goes through the raft actor.
@@ -299,8 +286,6 @@ using ReplicaActor = caf::typed_actor<
 
 }  // namespace kiwi
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::LogWriteGroup)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::LogWrittenGroup)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::WorkAside)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::Submit)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::AdminCall)

@@ -1,6 +1,7 @@
 #include "actors/io_turn.hpp"
 
 #include <algorithm>
+#include <caf/abstract_actor.hpp>
 #include <utility>
 
 #include "messages/assert.hpp"
@@ -11,6 +12,8 @@ namespace {
 thread_local IoTurn* turn_of_this_thread = nullptr;
 /// The memory of the last turn, for the next one.
 thread_local std::vector<caf::intrusive_ptr<caf::resumable>> spare;
+/// By send_last(). Invariant: empty between two actors.
+thread_local std::vector<std::pair<caf::strong_actor_ptr, caf::mailbox_element_ptr>> held_back;
 }  // namespace
 
 IoTurn::IoTurn(caf::io::network::multiplexer& loop, std::size_t throughput)
@@ -32,11 +35,30 @@ IoTurn* IoTurn::running(const caf::io::network::multiplexer& loop) {
   return turn != nullptr && &turn->loop_ == &loop ? turn : nullptr;
 }
 
+void IoTurn::send_last(caf::strong_actor_ptr receiver, caf::mailbox_element_ptr message,
+                       caf::execution_unit* host) {
+  if (turn_of_this_thread != nullptr)
+    held_back.emplace_back(std::move(receiver), std::move(message));
+  else
+    receiver->get()->enqueue(std::move(message), host);
+}
+
+void IoTurn::send_held_back() {
+  // By index: a receiver may be a router that sends one more.
+  for (std::size_t i = 0; i < held_back.size(); ++i) {
+    auto [receiver, message] = std::move(held_back[i]);
+    receiver->get()->enqueue(std::move(message), &loop_);
+  }
+  held_back.clear();
+}
+
 void IoTurn::run() {
+  send_held_back();
   for (std::size_t i = 0; i < kMostResumes && next_ < woken_.size(); ++i) {
     const auto actor = std::exchange(woken_[next_++], nullptr);
     if (actor->resume(&loop_, throughput_) == caf::resumable::resume_later)
       woken_.push_back(actor);
+    send_held_back();
   }
 }
 

@@ -24,19 +24,6 @@ caf::result<LogWritten> LogStoreState::write(LogWrite& call) {
   return promise;
 }
 
-caf::result<LogWrittenGroup> LogStoreState::write_group(LogWriteGroup& call) {
-  for (const auto& write : call.writes)
-    if (write.stamp.epoch != epoch)
-      return other_epoch(StorageSubject::log, StorageVerb::write);
-  if (call.writes.empty())
-    return LogWrittenGroup{};
-  if (group.empty())
-    self->send(self, caf::flush_atom_v);
-  auto promise = self->make_response_promise<LogWrittenGroup>();
-  group.add(call, promise);
-  return promise;
-}
-
 void LogStoreState::flush() {
   if (group.empty())
     return;
@@ -127,7 +114,6 @@ LogStoreImpl::behavior_type log_store(LogStoreState::Self self, std::shared_ptr<
   self->set_exit_handler([state](const caf::exit_msg& m) { state->stop(m.reason); });
   return {
       [state](LogWrite& m) { return state->write(m); },
-      [state](LogWriteGroup& m) { return state->write_group(m); },
       [state](const LogRead& m) { return state->read(m); },
       [state](const LogStatsRequest&) { return state->figures(); },
       [state](const DiskSpaceRequest&) { return state->space(); },

@@ -24,7 +24,6 @@ struct LogStoreState {
   explicit LogStoreState(Self actor) : self(actor) {}
 
   caf::result<LogWritten> write(LogWrite& call);
-  caf::result<LogWrittenGroup> write_group(LogWriteGroup& call);
   void flush();
   caf::result<LogEntries> read(const LogRead& call);
   caf::result<ClusterId> adopt(const AdoptCluster& call);

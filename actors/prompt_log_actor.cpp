@@ -19,23 +19,18 @@ bool is_short(const LogWrite& write) {
          !write.purge_to;
 }
 
-std::uint64_t weight_of(std::span<const LogWrite> writes) {
+std::uint64_t weight_of(const LogWrite& write) {
   std::uint64_t bytes = 0;
-  for (const auto& write : writes)
-    for (const auto& entry : write.entries) bytes += weight_bytes(entry);
+  for (const auto& entry : write.entries) bytes += weight_bytes(entry);
   return bytes;
 }
 
 }  // namespace
 
-bool PromptLogState::at_hand(std::span<const LogWrite> writes) const {
-  if ((!owed.empty() && !KIWI_MUTANT(prompt_log_overtakes)) || stopping || writes.empty())
+bool PromptLogState::at_hand(const LogWrite& write, std::uint64_t bytes) const {
+  if ((!owed.empty() && !KIWI_MUTANT(prompt_log_overtakes)) || stopping)
     return false;
-  for (const auto& write : writes)
-    if (write.stamp.epoch != epoch || !is_short(write))
-      return false;
-  const auto bytes = group_bytes + weight_of(writes);
-  if (bytes > kMostBytes)
+  if (write.stamp.epoch != epoch || !is_short(write) || bytes > kMostBytes)
     return false;
   const auto here = log.lock();
   if (!here)
@@ -68,20 +63,11 @@ caf::result<Reply> PromptLogState::pass(Call& call) {
 }
 
 caf::result<LogWritten> PromptLogState::write(LogWrite& call) {
-  if (!at_hand({&call, 1}))
+  const auto bytes = group_bytes + weight_of(call);
+  if (!at_hand(call, bytes))
     return pass<LogWritten>(call);
-  group_bytes += weight_of({&call, 1});
+  group_bytes = bytes;
   auto promise = self->make_response_promise<LogWritten>();
-  group.add(call, promise);
-  flush_soon();
-  return promise;
-}
-
-caf::result<LogWrittenGroup> PromptLogState::write_group(LogWriteGroup& call) {
-  if (!at_hand(call.writes))
-    return pass<LogWrittenGroup>(call);
-  group_bytes += weight_of(call.writes);
-  auto promise = self->make_response_promise<LogWrittenGroup>();
   group.add(call, promise);
   flush_soon();
   return promise;
@@ -90,7 +76,7 @@ caf::result<LogWrittenGroup> PromptLogState::write_group(LogWriteGroup& call) {
 void PromptLogState::flush_soon() {
   if (place == CorePlace::io_thread && self->mailbox().empty())
     flush();
-  else if (group.callers.size() == 1)
+  else if (group.writes.size() == 1)
     self->send(self, caf::flush_atom_v);
 }
 
@@ -118,16 +104,7 @@ void PromptLogState::flush() {
     }
   }
   // The owner took its turn meanwhile, is gone, or it would take long: in the same order, and by the owner.
-  auto write = all.writes.begin();
-  for (auto& caller : all.callers) {
-    if (auto* one = std::get_if<caf::typed_response_promise<LogWritten>>(&caller.promise)) {
-      pass(*write++, *one);
-      continue;
-    }
-    LogWriteGroup part;
-    for (std::size_t i = 0; i < caller.writes; ++i) part.writes.push_back(std::move(*write++));
-    pass(part, std::get<caf::typed_response_promise<LogWrittenGroup>>(caller.promise));
-  }
+  for (std::size_t i = 0; i < all.writes.size(); ++i) pass(all.writes[i], std::move(all.promises[i]));
 }
 
 void PromptLogState::owner_down(const caf::error& reason) {
@@ -161,7 +138,6 @@ PromptLogImpl::behavior_type prompt_log(PromptLogState::Self self, LogStoreActor
   self->set_exit_handler([s](const caf::exit_msg& m) { s->stop(m.reason); });
   return {
       [s](LogWrite& m) { return s->write(m); },
-      [s](LogWriteGroup& m) { return s->write_group(m); },
       [s](LogRead& m) { return s->pass<LogEntries>(m); },
       [s](LogStatsRequest& m) { return s->pass<LogStoreFigures>(m); },
       [s](DiskSpaceRequest& m) { return s->pass<DiskSpace>(m); },

@@ -15,7 +15,6 @@
 #include <chrono>
 #include <map>
 #include <memory>
-#include <span>
 
 #include "actors/interfaces.hpp"
 #include "actors/log_group.hpp"
@@ -37,7 +36,6 @@ struct PromptLogState {
   explicit PromptLogState(Self actor) : self(actor) {}
 
   caf::result<LogWritten> write(LogWrite& call);
-  caf::result<LogWrittenGroup> write_group(LogWriteGroup& call);
   void flush();
   /// After something was put aside.
   void flush_soon();
@@ -49,8 +47,8 @@ struct PromptLogState {
   caf::result<Reply> pass(Call& call);
   void owner_down(const caf::error& reason);
   void stop(const caf::error& reason);
-  /// May `writes` be put aside to be done here?
-  bool at_hand(std::span<const LogWrite> writes) const;
+  /// May `write` be put aside to be done here? `bytes`: of the group with it.
+  bool at_hand(const LogWrite& write, std::uint64_t bytes) const;
 
   Self self;
   LogStoreActor owner;

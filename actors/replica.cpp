@@ -55,7 +55,7 @@ Replica spawn_replica(caf::actor_system& system, OpenedReplica opened, ReplicaOp
   snapshots.rate = options.snapshot_bytes_per_second;
   snapshots.log = options.log;
   r.snapshot_builder = spawn_snapshot_builder(system, mode, std::move(builder), std::move(snapshots));
-  r.adaptor = spawn_adaptor(system, r.log_store, r.state_machine, epoch, options.place);
+  r.adaptor = spawn_adaptor(system, r.log_store, r.state_machine, epoch);
   ReplicaStart start;
   start.options = std::move(options);
   start.restored = std::move(opened.restored);

@@ -36,7 +36,7 @@ struct ReplicaOptions {
   /// Followers that no majority needs are sent new entries so often, milliseconds; 0: at once
   /// (raft/extra_followers.cpp).
   std::uint32_t extra_follower_ms = 10;
-  /// Where raft and adaptor run.
+  /// Where the raft actor runs.
   CorePlace place = CorePlace::scheduler;
   /// What the state machine can do at once is done where the raft actor runs (prompt_machine_actor.hpp).
   bool prompt_machine = true;

@@ -132,11 +132,6 @@ LogStoreActor::behavior_type no_op_store() {
       [](const LogWrite& m) {
         return LogWritten{m.stamp, m.write, m.entries.back().id};
       },
-      [](const LogWriteGroup& m) {
-        LogWrittenGroup group;
-        for (const auto& x : m.writes) group.written.push_back({x.stamp, x.write, x.entries.back().id});
-        return group;
-      },
       [](const LogRead&) -> caf::result<LogEntries> { return caf::sec::unexpected_message; },
       [](const LogStatsRequest&) { return LogStoreFigures{}; },
       [](const DiskSpaceRequest&) { return DiskSpace{}; },
@@ -183,7 +178,7 @@ class Measurement {
       : self_(system),
         store_(store),
         machine_(system.spawn(no_op_machine)),
-        adaptor_(spawn_adaptor(system, store_, machine_, kEpoch, CorePlace::io_thread)),
+        adaptor_(spawn_adaptor(system, store_, machine_, kEpoch)),
         driver_(spawn_at(system, CorePlace::io_thread, driver, store_, adaptor_)) {}
   ~Measurement() {
     self_->send_exit(driver_, caf::exit_reason::user_shutdown);

@@ -144,7 +144,7 @@ ReplicaOptions replica_options(const NodeOptions& o, std::shared_ptr<spdlog::log
 struct Config : caf::actor_system_config {
   Config(const NodeOptions& o, const NodeSeams& seams) {
     load<caf::io::middleman>();
-    // Sharing wakes idle workers at once and does not poll; one worker keeps raft and adaptor on one thread.
+    // Sharing wakes idle workers at once and does not poll.
     set("scheduler.policy", caf::atom("sharing"));
     set("scheduler.max-threads", o.worker_threads);
     // One read per readiness: a second one would mostly hear that there is nothing more.

@@ -37,7 +37,7 @@
 // application's back. A failing disk stops the whole replica: what waits hears "unknown", and stop() gives
 // the storage error.
 //
-// Threads. Raft and the adaptor run on the application's scheduler, log store and state machine on a thread
+// Threads. The raft actor runs on the application's scheduler, log store and state machine on a thread
 // of their own each, peers on CAF's IO thread. Scheduler workers that block for longer than
 // election_timeout_ms cost the leadership. open(), wait_until_ready(), stop() and the destructor block: call
 // them from main() or from a detached actor, not from a scheduled one. One thread at a time may use an

@@ -10,9 +10,6 @@ namespace kiwi::lab {
 
 std::vector<ExcusedMark> excused_marks() {
   return {
-      {"storage.late_answer",
-       "an answer that an actor left behind when it ended would have to outlive the node's order to stop; "
-       "passed in actor_test only, where storage is scripted"},
       {"manifest.torn_tail_cut",
        "the simulator writes and syncs a MANIFEST within one step of an actor, so no power failure falls "
        "between; storage_sim_data_power_cut_test passes it, which cuts the power at every disk operation"},

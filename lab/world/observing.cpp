@@ -12,16 +12,23 @@ namespace kiwi::lab {
 
 namespace {
 
-/// The state of a stateful actor; null before it has begun and after it has ended.
-template <class State>
-const State* state_of(const caf::strong_actor_ptr& handle) {
+/// Null before it has begun and after it has ended.
+template <class Pointer>
+Pointer living(const caf::strong_actor_ptr& handle) {
   if (!handle)
     return nullptr;
   auto* base = caf::actor_cast<caf::abstract_actor*>(handle);
   if (!base->getf(caf::abstract_actor::is_initialized_flag) ||
       base->getf(caf::abstract_actor::is_cleaned_up_flag))
     return nullptr;
-  return &static_cast<typename State::Self>(base)->state;
+  return static_cast<Pointer>(base);
+}
+
+/// Of a stateful actor that is living; else null.
+template <class State>
+const State* state_of(const caf::strong_actor_ptr& handle) {
+  const auto actor = living<typename State::Self>(handle);
+  return actor != nullptr ? &actor->state : nullptr;
 }
 
 }  // namespace
@@ -47,7 +54,7 @@ LogStoreSeen SimNode::log_store_seen() const {
   LogStoreSeen seen;
   const auto count = [&seen](const LogGroup& group) {
     seen.group += group.writes.size();
-    for (const auto& caller : group.callers) seen.promises += caller.writes;
+    seen.promises += group.promises.size();
   };
   std::shared_ptr<OpenLog> log;
   if (const auto* front = state_of<PromptLogState>(prompt_log_)) {
@@ -63,8 +70,8 @@ LogStoreSeen SimNode::log_store_seen() const {
     seen.last = log->store->last();
   }
   // An adaptor that was killed owes nothing any more.
-  const auto* adaptor = state_of<AdaptorState>(adaptor_);
-  seen.calls = adaptor != nullptr ? adaptor->log_route.outstanding.size() : seen.group;
+  const auto* adaptor = living<const Adaptor*>(adaptor_);
+  seen.calls = adaptor != nullptr ? adaptor->outstanding(StorageSubject::log) : seen.group;
   seen.unsynced = hardware_->disk.unsynced_bytes(sim::FileClass::log_wal);
   seen.failed_syncs = hardware_->fs->failed_syncs(sim::FileClass::log_wal);
   return seen;
@@ -81,9 +88,9 @@ void SimNode::observe(const ScheduledActor& actor) {
     queues.give_up = state->options.request_timeout_ms / state->options.tick_ms + 1;
     queues.proposals = state->waiting.size();
     queues.reads = state->reading.size();
-    if (const auto* adaptor = state_of<AdaptorState>(adaptor_)) {
-      queues.log_calls = adaptor->log_route.outstanding.size();
-      queues.state_calls = adaptor->machine_route.outstanding.size();
+    if (const auto* adaptor = living<const Adaptor*>(adaptor_)) {
+      queues.log_calls = adaptor->outstanding(StorageSubject::log);
+      queues.state_calls = adaptor->outstanding(StorageSubject::state_machine);
     }
     observer.core_stepped(id_, *state->core, queues);
   } else if (actor.role == "log-store") {

@@ -37,23 +37,13 @@ struct AdaptorTest : testing::Test {
     world.run();
     return question;
   }
-  /// What a log store answers when all of `call` is durable.
-  static LogWrittenGroup done(const Call& call) {
-    LogWrittenGroup group;
-    for (const auto& write : call.as<LogWriteGroup>().writes)
-      group.written.push_back(LogWritten{write.stamp, write.write, {}});
-    return group;
-  }
-  static LogWritten done_alone(const Call& call) {
+  static LogWritten done(const Call& call) {
     const auto& write = call.as<LogWrite>();
     return {write.stamp, write.write, {}};
   }
   static CallStamp stamp_of(const Call& call) { return call.as<LogWrite>().stamp; }
   void written(Call& call) {
-    if (call.is<LogWrite>())
-      log.reply(call, done_alone(call));
-    else
-      log.reply(call, done(call));
+    log.reply(call, done(call));
     world.run();
   }
   void applied(Call& call) {
@@ -104,47 +94,27 @@ TEST_F(AdaptorTest, AnswersGoToWhoAskedInWhateverOrderTheyCome) {
   EXPECT_EQ(first.reply().write, 1u);
 }
 
-TEST_F(AdaptorTest, WritesThatComeTogetherTravelTogetherAndAreAnsweredEach) {
+TEST_F(AdaptorTest, CallsAndAnswersPassInTheirOrderWithoutAnybodyBeingScheduled) {
   std::vector<Question<LogWritten>> questions;
   for (std::uint64_t number : {1, 2, 3}) {
     LogWrite call;
     call.write = number;
     questions.push_back(world.ask<LogWritten>(adaptor, std::move(call)));
   }
-  world.run();
-  ASSERT_EQ(log.calls_of<LogWriteGroup>().size(), 1u);
-  auto& group = log.next<LogWriteGroup>();
-  ASSERT_EQ(group.as<LogWriteGroup>().writes.size(), 3u);
-  for (std::size_t i = 0; i < 3; ++i) EXPECT_EQ(group.as<LogWriteGroup>().writes[i].write, i + 1);
-  written(group);
-  for (std::size_t i = 0; i < 3; ++i) EXPECT_EQ(questions[i].reply().write, i + 1);
+  const auto calls = log.calls_of<LogWrite>();
+  ASSERT_EQ(calls.size(), 3u);
+  for (std::size_t i = 0; i < 3; ++i) {
+    EXPECT_EQ(calls[i]->as<LogWrite>().write, i + 1);
+    log.reply(*calls[i], done(*calls[i]));
+    EXPECT_EQ(questions[i].reply().write, i + 1);
+  }
 }
 
-TEST_F(AdaptorTest, AFailedGroupFailsEachOfItsWrites) {
-  auto a = world.ask<LogWritten>(adaptor, LogWrite{});
-  auto b = world.ask<LogWritten>(adaptor, LogWrite{});
-  world.run();
-  StorageError full{StorageSubject::log, StorageVerb::sync, StorageKind::no_space, "full",
-                    StorageOutcome::unknown};
-  log.reply(log.next<LogWriteGroup>(), to_caf_error(full));
-  world.run();
-  EXPECT_EQ(error_of(a.error()), full);
-  EXPECT_EQ(error_of(b.error()), full);
-}
-
-TEST_F(AdaptorTest, AGroupAnsweredInPartIsABug) {
-  world.ask<LogWritten>(adaptor, LogWrite{});
-  world.ask<LogWritten>(adaptor, LogWrite{});
-  world.run();
-  auto& call = log.next<LogWriteGroup>();
-  EXPECT_EXIT(
-      {
-        auto half = done(call);
-        half.written.pop_back();
-        log.reply(call, half);
-        world.run();
-      },
-      testing::ExitedWithCode(70), "a group is answered whole");
+TEST_F(AdaptorTest, AnAnswerOfAnotherKindIsAFailureOfUnknownOutcome) {
+  auto question = write(1);
+  log.reply(log.next<LogWrite>(), DiskSpace{});
+  EXPECT_EQ(error_of(question.error()).subject, StorageSubject::log);
+  EXPECT_EQ(error_of(question.error()).outcome, StorageOutcome::unknown);
 }
 
 TEST_F(AdaptorTest, EveryKindOfCallReachesItsActorAndComesBack) {
@@ -229,10 +199,10 @@ TEST_F(AdaptorTest, AnswersFromTheGraveAreDropped) {
 TEST_F(AdaptorTest, AnAnswerThatCameBeforeTheDeathCounts) {
   auto question = write(1);
   auto& call = log.next<LogWrite>();
-  log.reply(call, done_alone(call));
+  log.reply(call, done(call));
   log.die(caf::exit_reason::unhandled_exception);
   world.run();
-  EXPECT_EQ(question.answers(), 1u);
+  EXPECT_TRUE(question.succeeded());
 }
 
 TEST_F(AdaptorTest, TheDeadSayWhichFailureEndedThem) {
@@ -260,8 +230,8 @@ TEST_F(AdaptorTest, CallsAfterTheDeathFailAtOnce) {
 
 TEST_F(AdaptorTest, ACallThatWasOnItsWayWhenTheActorDiedIsAnsweredOnce) {
   // Dies before the adaptor has run: the request is bounced and the news of the death comes as well.
-  auto question = world.ask<LogWritten>(adaptor, LogWrite{});
   log.die(caf::exit_reason::unhandled_exception);
+  auto question = world.ask<LogWritten>(adaptor, LogWrite{});
   world.run();
   ASSERT_EQ(question.answers(), 1u);
   EXPECT_EQ(error_of(question.error()).kind, StorageKind::unavailable);
@@ -296,19 +266,22 @@ TEST_F(AdaptorTest, AnAnswerWithAnotherStampIsABugAndNotTakenForOurs) {
       testing::ExitedWithCode(70), "an answer names the call it completes");
 }
 
-TEST_F(AdaptorTest, AGroupAnsweredOutOfOrderIsABug) {
-  world.ask<LogWritten>(adaptor, LogWrite{});
-  world.ask<LogWritten>(adaptor, LogWrite{});
+TEST_F(AdaptorTest, AnAdaptorThatIsKilledAnswersEverything) {
+  auto question = write(1);
+  caf::anon_send_exit(adaptor, caf::exit_reason::kill);
   world.run();
-  auto& call = log.next<LogWriteGroup>();
-  EXPECT_EXIT(
-      {
-        auto turned = done(call);
-        std::swap(turned.written.front(), turned.written.back());
-        log.reply(call, turned);
-        world.run();
-      },
-      testing::ExitedWithCode(70), "an answer names the call it completes");
+  written(log.next<LogWrite>());
+  EXPECT_EQ(error_of(question.error()).outcome, StorageOutcome::unknown);
+}
+
+TEST_F(AdaptorTest, AnAdaptorThatNobodyHoldsAnyMoreAnswersEverything) {
+  auto question = world.ask<LogWritten>(
+      spawn_adaptor(world.system(), log.as<LogStoreActor>(), machine.as<StateMachineActor>(), kEpoch),
+      LogWrite{});
+  world.run();
+  ASSERT_EQ(question.answers(), 0u);
+  log.calls().clear();  // the call had the last handle
+  EXPECT_EQ(error_of(question.error()).outcome, StorageOutcome::unknown);
 }
 
 TEST_F(AdaptorTest, StoppingAnswersEverything) {

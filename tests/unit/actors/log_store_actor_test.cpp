@@ -98,27 +98,17 @@ TEST_F(LogStoreActorTest, AfterAResetTheLogEndsWhereTheSnapshotEnds) {
   EXPECT_EQ(c.reply().last, (LogId{Term(5), Index(92)}));
 }
 
-TEST_F(LogStoreActorTest, AGroupIsSyncedWithItsNeighboursAndAnsweredWhole) {
+TEST_F(LogStoreActorTest, AVoteIsSyncedWithItsNeighboursAndLeavesTheLogAsItWas) {
   auto before = store->stats().syncs;
-  auto single = write(entries(1));
-  auto group = world.ask<LogWrittenGroup>(actor, LogWriteGroup{{entries(2), vote(3), entries(1)}});
+  auto first = write(entries(3));
+  auto voted = write(vote(3));
+  auto last = write(entries(1));
   world.run();
   EXPECT_EQ(store->stats().syncs - before, 1u);
-  EXPECT_EQ(single.reply().last.index, Index(1));
-  ASSERT_EQ(group.reply().written.size(), 3u);
-  EXPECT_EQ(group.reply().written[0].last.index, Index(3));
-  EXPECT_EQ(group.reply().written[1].last.index, Index(3)) << "a vote leaves the log as it was";
-  EXPECT_EQ(group.reply().written[2].last.index, Index(4));
-  EXPECT_EQ(group.reply().written[1].stamp, (CallStamp{kEpoch, 3}));
-}
-
-TEST_F(LogStoreActorTest, AGroupWithACallForAnotherLifeIsRefusedWhole) {
-  auto good = entries(1), old = entries(1);
-  old.stamp.epoch = kEpoch - 1;
-  auto group = world.ask<LogWrittenGroup>(actor, LogWriteGroup{{good, old}});
-  world.run();
-  EXPECT_EQ(error_of(group.error()).outcome, StorageOutcome::not_written);
-  EXPECT_EQ(store->last(), LogId{});
+  EXPECT_EQ(first.reply().last.index, Index(3));
+  EXPECT_EQ(voted.reply().last.index, Index(3));
+  EXPECT_EQ(last.reply().last.index, Index(4));
+  EXPECT_EQ(voted.reply().stamp, (CallStamp{kEpoch, 2}));
 }
 
 TEST_F(LogStoreActorTest, TheNextGroupFormsWhileNothingWaits) {

@@ -99,11 +99,6 @@ struct PromptLogTest : testing::Test {
     world.run();
     return question;
   }
-  Question<LogWrittenGroup> write_group(std::vector<LogWrite> calls) {
-    auto question = world.ask<LogWrittenGroup>(actor, LogWriteGroup{std::move(calls)});
-    world.run();
-    return question;
-  }
   /// The owner does its oldest write, and answers.
   void owner_writes() {
     auto& call = owner.next<LogWrite>();
@@ -118,16 +113,16 @@ struct PromptLogTest : testing::Test {
 TEST_F(PromptLogTest, WhatComesTogetherIsSyncedOnceAndEachAnswerNamesItsOwnEnd) {
   const auto before = store().stats().syncs;
   auto one = world.ask<LogWritten>(actor, entries(2));
-  auto many = world.ask<LogWrittenGroup>(actor, LogWriteGroup{{entries(1), entries(3)}});
+  auto two = world.ask<LogWritten>(actor, entries(1));
+  auto three = world.ask<LogWritten>(actor, entries(3));
   world.run();
   EXPECT_EQ(store().stats().syncs - before, 1u);
   EXPECT_THAT(owner.calls(), IsEmpty());
   EXPECT_EQ(one.reply().stamp, (CallStamp{kEpoch, 1}));
   EXPECT_EQ(one.reply().write, 101u);
   EXPECT_EQ(one.reply().last.index, Index(2));
-  ASSERT_EQ(many.reply().written.size(), 2u);
-  EXPECT_EQ(many.reply().written[0].last.index, Index(3));
-  EXPECT_EQ(many.reply().written[1].last.index, Index(6));
+  EXPECT_EQ(two.reply().last.index, Index(3));
+  EXPECT_EQ(three.reply().last.index, Index(6));
   EXPECT_EQ(store().last().index, Index(6));
 }
 
@@ -171,14 +166,6 @@ TEST_F(PromptLogTest, LongAndRareWritesAreTheOwners) {
   binding.binding = {NodeId(2), InstanceId(7)};
   write(binding);
   owner_writes();
-  next_index = 71;
-  auto half = entries(1, PromptLogState::kMostBytes / 2);
-  half.entries.front().id.term = Term(2);
-  auto other_half = half;
-  other_half.stamp.sequence = ++sequence;
-  other_half.entries.front().id.index = Index(72);
-  write_group({half, other_half});
-  EXPECT_EQ(owner.calls_of<LogWriteGroup>().size(), 1u) << "together they are long";
 }
 
 TEST_F(PromptLogTest, WhileTheOwnerUsesTheStoreItsCallsAreTheOwners) {
@@ -192,7 +179,9 @@ TEST_F(PromptLogTest, WhileTheOwnerUsesTheStoreItsCallsAreTheOwners) {
 
 TEST_F(PromptLogTest, WhenTheOwnerTakesItsTurnMeanwhileAllGoesToItInOrder) {
   auto one = world.ask<LogWritten>(actor, entries(1));
-  auto many = world.ask<LogWrittenGroup>(actor, LogWriteGroup{{entries(1), entries(1)}});
+  auto two = world.ask<LogWritten>(actor, entries(1));
+  world.ask<LogWritten>(actor, entries(1));
+  world.run_one();
   world.run_one();
   world.run_one();
   ASSERT_EQ(aside(), 3u);
@@ -201,12 +190,12 @@ TEST_F(PromptLogTest, WhenTheOwnerTakesItsTurnMeanwhileAllGoesToItInOrder) {
   EXPECT_EQ(aside(), 0u);
   EXPECT_EQ(store().last().index, Index(0));
   turn.reset();
-  ASSERT_EQ(owner.calls_of<LogWriteGroup>().size(), 1u);
-  EXPECT_EQ(owner.calls_of<LogWriteGroup>()[0]->as<LogWriteGroup>().writes.size(), 2u);
-  EXPECT_EQ(owner.calls_of<LogWriteGroup>()[0]->as<LogWriteGroup>().writes[1].stamp.sequence, 3u);
+  const auto calls = owner.calls_of<LogWrite>();
+  ASSERT_EQ(calls.size(), 3u);
+  for (std::size_t i = 0; i < 3; ++i) EXPECT_EQ(calls[i]->as<LogWrite>().stamp.sequence, i + 1);
   owner_writes();
   EXPECT_EQ(one.reply().last.index, Index(1));
-  EXPECT_EQ(many.answers(), 0u);
+  EXPECT_EQ(two.answers(), 0u);
 }
 
 TEST_F(PromptLogTest, TogetherTheyAreLong) {
