@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <caf/all.hpp>
 #include <chrono>
+#include <cmath>
 #include <cstdio>
 #include <filesystem>
 #include <stdexcept>
@@ -85,8 +86,9 @@ struct DriverState {
 
   template <class Target>
   void send(const Target& target, LogWrite write) {
+    const auto sent = Clock::now();  // before request(), in which a direct call wakes the store
     self->request(target, caf::infinite, std::move(write))
-        .then([this, sent = Clock::now()](const LogWritten&) { answered(sent); },
+        .then([this, sent](const LogWritten&) { answered(sent); },
               [this](caf::error& error) { promise.deliver(std::move(error)); });
   }
 
@@ -155,6 +157,14 @@ double median(std::vector<double> values) {
   auto middle = values.begin() + static_cast<std::ptrdiff_t>(values.size() / 2);
   std::nth_element(values.begin(), middle, values.end());
   return *middle;
+}
+
+/// The 95 % confidence interval of the median, by ranks: the rounds below it are binomially distributed.
+std::pair<double, double> interval_of_median(std::vector<double> values) {
+  std::sort(values.begin(), values.end());
+  const auto count = static_cast<double>(values.size());
+  const auto outside = static_cast<std::size_t>(std::max(0.0, (count - 1.96 * std::sqrt(count)) / 2 - 1));
+  return {values[outside], values[values.size() - 1 - outside]};
 }
 
 /// One figure per round.
@@ -255,9 +265,13 @@ void print_row(const Case& what, const Figures& f) {
 bool verdict(const Case& what, const Figures& f, bool with_ratio) {
   const double added = median(f.added_us), ratio = median(f.ratio);
   const bool fast = added < kMaxAddedUs, much = !with_ratio || ratio >= kMinRatio;
-  std::printf("%s, %u a call: %.1f us added %s", what.name, what.entries, added, fast ? "(met)" : "(MISSED)");
-  if (with_ratio)
-    std::printf(", %.3f of the rate %s", ratio, much ? "(met)" : "(MISSED)");
+  std::printf("%s, %u a call, %u unanswered: %.1f us added %s", what.name, what.entries, what.window, added,
+              fast ? "(met)" : "(MISSED)");
+  if (with_ratio) {
+    const auto [low, high] = interval_of_median(f.ratio);
+    std::printf(", %.3f of the rate %s, 95 %% between %.3f and %.3f", ratio, much ? "(met)" : "(MISSED)", low,
+                high);
+  }
   std::printf("\n");
   return fast && much;
 }
@@ -295,18 +309,20 @@ bool run(const std::string& dir, double seconds) {
   Config config;
   caf::actor_system system(config);
   const Case no_op{"answers at once", 2000, 20000, 32, 1};
+  const Case in_turn{"log store, synced", 20, 40, 1, 32};
   const Case batches{"log store, synced", 40, 200, 2, 32};
   const Case single{"log store, synced", 40, 960, 32, 1};
-  Figures bare, batched, alone;
+  Figures bare, one_by_one, batched, alone;
   {
     Measurement measurement(system, system.spawn<caf::detached>(no_op_store));
-    bare = measurement.run(no_op, seconds / 5);
+    bare = measurement.run(no_op, seconds / 10);
   }
   {
     Measurement measurement(system, spawn_log_store(system, SpawnMode::own_thread,
                                                     std::make_shared<OpenLog>(open_store(dir)), kEpoch));
+    one_by_one = measurement.run(in_turn, seconds / 5);
     batched = measurement.run(batches, seconds * 2 / 5);
-    alone = measurement.run(single, seconds * 2 / 5);
+    alone = measurement.run(single, seconds * 3 / 10);
   }
   std::printf(
       "Medians over the rounds, in each of which direct calls and calls through the adaptor take turns.\n\n");
@@ -315,10 +331,12 @@ bool run(const std::string& dir, double seconds) {
       "| direct, calls/s | through the adaptor, calls/s | ratio | calls a sync | rounds |\n"
       "|---|---|---|---|---|---|---|---|---|---|\n");
   print_row(no_op, bare);
+  print_row(in_turn, one_by_one);
   print_row(batches, batched);
   print_row(single, alone);
   std::printf("\nTargets: added below %.0f us, at least %.2f of the rate\n", kMaxAddedUs, kMinRatio);
   bool met = verdict(no_op, bare, false);
+  met &= verdict(in_turn, one_by_one, true);
   met &= verdict(batches, batched, true);
   met &= verdict(single, alone, true);
   return met;
