@@ -299,7 +299,7 @@ void NodeState::child_down(const caf::down_msg& m) {
            child->what, self->system().render(m.reason));
   const bool next = closing && &*child == &children.back();
   children.erase(child);
-  if (closing && !ending && is_consequence(reason) && is_storage(m.reason))
+  if (closing && !ending && is_consequence(reason) && m.reason && m.reason != caf::exit_reason::user_shutdown)
     reason = m.reason;
   if (next) {
     close_next();

@@ -25,6 +25,7 @@ struct NodeTest : testing::Test {
   NodeActor node;
   int opened = 0;
   std::uint64_t scrub = 0;  // bytes a second
+  Stub* server = nullptr;   // of clients; null: none
 
   ~NodeTest() override {
     if (node && !world->ended(node)) {
@@ -72,6 +73,8 @@ struct NodeTest : testing::Test {
     start.replica.make_peer = [this](const Member&, const Hello&, const ReplicaActor&) {
       return world->stub().as<PeerActor>();
     };
+    if (server != nullptr)
+      start.serve_clients = [this](const ReplicaActor&) { return server->as<caf::actor>(); };
     if (comes_back) {
       start.reopen = [this] {
         ++opened;
@@ -207,6 +210,18 @@ TEST_F(NodeTest, AFailedSyncEndsItForGood) {
   world->run();
   EXPECT_TRUE(world->ended(node));
   EXPECT_EQ(opened, 0);
+}
+
+TEST_F(NodeTest, ABugIsNoStorageFailureAlthoughWhoMissedTheActorIsHeardFirst) {
+  server = &world->stub();
+  start();
+  const StorageError gone{StorageSubject::log, StorageVerb::write, StorageKind::unavailable, "gone",
+                          StorageOutcome::unknown};
+  world->tell(replica(), caf::exit_msg{nullptr, to_caf_error(gone)});
+  world->run();
+  server->die(caf::exit_reason::unhandled_exception);
+  world->run();
+  EXPECT_EQ(world->ended(node), caf::error(caf::exit_reason::unhandled_exception));
 }
 
 TEST_F(NodeTest, WithoutTheMeansToOpenAgainAFullDiskEndsIt) {
