@@ -23,6 +23,9 @@ endif()
 # -O2, not CMake's -O3: g++ 12 warns falsely about std::variant at -O3 (maybe-uninitialized), and no benchmark here
 # gains from it.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
+# In position-independent code g++ otherwise inlines no function that a shared library could replace, and calls
+# other libraries by a jump more: 4 to 5 % of the CPU time of pipelined SETs (docs/experiments.md).
+add_compile_options(-fno-semantic-interposition -fno-plt)
 # Assertions of kiwi's own (messages/assert.hpp) stay on in every build type.
 find_program(CCACHE ccache)
 if(CCACHE)
