@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/storage_errors.hpp"
+#include "actors/thread_name.hpp"
 
 namespace kiwi {
 
@@ -104,6 +105,7 @@ namespace {
 LogStoreImpl::behavior_type log_store(LogStoreState::Self self, std::shared_ptr<OpenLog> log,
                                       std::uint64_t epoch, ScrubPace pace,
                                       std::shared_ptr<StageTimes> stages) {
+  name_own_thread(*self, "kiwi.log");
   auto* state = &self->state;
   state->stages = std::move(stages);
   state->log = std::move(log);

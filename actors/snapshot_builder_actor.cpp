@@ -8,6 +8,7 @@
 #include "actors/snapshot_coding.hpp"
 #include "actors/snapshot_manifest_check.hpp"
 #include "actors/storage_errors.hpp"
+#include "actors/thread_name.hpp"
 #include "messages/assert.hpp"
 
 namespace kiwi {
@@ -304,6 +305,7 @@ namespace {
 SnapshotBuilderImpl::behavior_type snapshot_builder(SnapshotBuilderState::Self self,
                                                     std::shared_ptr<std::unique_ptr<SnapshotBuilder>> builder,
                                                     const SnapshotBuilderOptions& options) {
+  name_own_thread(*self, "kiwi.snapshots");
   auto* state = &self->state;
   self->set_exit_handler([state](const caf::exit_msg& m) { state->stop(m.reason); });
   state->start(std::move(*builder), options);

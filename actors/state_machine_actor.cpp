@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/storage_errors.hpp"
+#include "actors/thread_name.hpp"
 #include "messages/assert.hpp"
 #include "messages/fault_points.hpp"
 #include "messages/limits.hpp"
@@ -176,13 +177,15 @@ struct Aside {
   static constexpr const char* name = "state-machine-aside";
 };
 
-AsideActor::behavior_type aside_worker(AsideActor::stateful_pointer<Aside>) {
+AsideActor::behavior_type aside_worker(AsideActor::stateful_pointer<Aside> self) {
+  name_own_thread(*self, "kiwi.write-back");
   return {[](const WorkAside& m) { m.work(); }};
 }
 
 StateMachineImpl::behavior_type state_machine(StateMachineState::Self self,
                                               const std::shared_ptr<std::shared_ptr<StateMachine>>& machine,
                                               std::uint64_t epoch, ScrubPace pace, const AsideActor& aside) {
+  name_own_thread(*self, "kiwi.machine");
   auto* state = &self->state;
   state->machine = std::move(*machine);  // nobody else keeps it open
   state->epoch = epoch;

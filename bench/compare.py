@@ -66,10 +66,11 @@ def main():
     for number in range(options.rounds):
         for name in options.programs if number % 2 == 0 else reversed(options.programs):
             with server(name, options.nodes) as running:
-                running.port()  # there is a leader
-                for one in cells:
-                    run = measure.one_run(os.path.join(ROOT, "build", "bench", "kiwi-load"), running, one, options.seconds, number + 1)
-                    seen.setdefault((one, name), []).append(run)
+                for size, of_size in measure.by_value_size(cells).items():
+                    measure.fill(running, size)
+                    for one in of_size:
+                        run = measure.one_run(os.path.join(ROOT, "build", "bench", "kiwi-load"), running, one, options.seconds, number + 1)
+                        seen.setdefault((one, name), []).append(run)
         print(f"round {number + 1} of {options.rounds}", file=sys.stderr, flush=True)
     print("|  |  | " + " | ".join(title for _, title, _ in COLUMNS) + " |\n" + "|---" * (2 + len(COLUMNS)) + "|")
     for one in cells:

@@ -3,7 +3,7 @@
     growth.py [--rounds N] [--seconds S] [--clients LIST] [--what set|get] [--pipeline P] [--value-bytes N]
 
 The numbers of connections come in turns, up and down. Prints the medians of the rounds: rate, P50, P99, refusals, and the rate as
-a share of the best one at fewer connections. Beyond the best rate, less than 0.9 of it is a fall (issue 6).
+a share of the best one at fewer connections. Beyond the best rate, less than 0.9 of it is a fall.
 """
 import argparse
 import json
@@ -15,6 +15,7 @@ import sys
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(HERE)
 sys.path[:0] = [os.path.join(HERE, "grid"), os.path.join(ROOT, "tests", "integration")]
+import measure  # noqa: E402
 from servers import Kiwi  # noqa: E402
 
 
@@ -42,6 +43,7 @@ def main():
     seen = {count: [] for count in counts}
     with Kiwi(3) as server:
         port = server.port()
+        measure.fill(server, options.value_bytes)
         for number in range(options.rounds):
             for count in counts if number % 2 == 0 else reversed(counts):
                 seen[count].append(one_run(port, count, options, number + 1))

@@ -88,7 +88,8 @@ def open_loop(options, say):
             f"P50 {latency['p50'] / 1000:.2f} ms, P99 {latency['p99'] / 1000:.2f} ms, P99.9 {latency['p999'] / 1000:.2f} ms, "
             f"longest {latency['max'] / 1000:.0f} ms, later than 20 ms {sum(late):,} in {sum(n > 0 for n in late)} of the seconds | "
             f"{latency['count']:,} SETs, errors {seen['errors'] or 'none'}, never sent "
-            f"{seen['behind']}; elections {elections(cluster) - term}; {purged:,} entries purged; {living} nodes at the end; "
+            f"{seen['behind']}, unanswered at the end {seen['unanswered']}; "
+            f"elections {elections(cluster) - term}; {purged:,} entries purged; {living} nodes at the end; "
             f"a snapshot installed {back_after:.0f} s after the node came back |")
 
 

@@ -37,3 +37,8 @@ FLOORS = {("set", 1, 1): 0.45, ("set", 1, 16): 0.3, ("set", 50, 1): 0.6, ("set",
           ("set", 200, 16): 0.3, ("get", 50, 1): 0.7, ("get", 50, 16): 0.3, ("get", 200, 1): 0.7}
 GOALS = {("set", 1, 1): 0.7, ("set", 1, 16): 0.6, ("set", 50, 1): 1.0, ("set", 50, 16): 0.8, ("set", 200, 1): 1.0,
          ("set", 200, 16): 0.8, ("get", 50, 1): 1.0, ("get", 50, 16): 0.8, ("get", 200, 1): 1.0}
+# The same for SETs of one node alone, by pipeline.
+FLOORS_ALONE = {1: 0.8, 16: 0.5}
+GOAL_ALONE = 1.0
+# The rate with values of 1 KiB as a share of that with 100 bytes, without pipelines.
+FLOOR_LARGE_VALUES = 0.6

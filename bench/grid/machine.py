@@ -2,6 +2,7 @@
 import os
 import platform
 import statistics
+import tempfile
 import time
 
 
@@ -17,6 +18,19 @@ def describe():
     return {"processor": first_of("/proc/cpuinfo", "model name"), "cores": os.cpu_count(),
             "memory": first_of("/proc/meminfo", "MemTotal"), "kernel": platform.release(),
             "load_before": os.getloadavg()[0]}
+
+
+def disk_flushes():
+    """How often the disk under the servers' data has flushed its cache, for anybody. None: the kernel does not count it there."""
+    device = os.stat(os.environ.get("KIWI_TEST_DIR") or tempfile.gettempdir()).st_dev
+    folder = f"/sys/dev/block/{os.major(device)}:{os.minor(device)}"
+    if os.path.exists(f"{folder}/partition"):
+        folder += "/.."  # counted for whole disks only
+    try:
+        with open(f"{folder}/stat", encoding="ascii") as stat:
+            return int(stat.read().split()[15]) or None
+    except (OSError, IndexError):
+        return None
 
 
 def fdatasync_us(folder, seconds=2.0):

@@ -8,6 +8,7 @@ Writes FOLDER/bench.md, bench.json and a PNG for each kind of operation. --only 
 import argparse
 import dataclasses
 import datetime
+import itertools
 import json
 import os
 import shutil
@@ -26,7 +27,7 @@ import tables  # noqa: E402
 from cells import BESIDE_ETCD, FLOORS, quick_grid, whole_grid  # noqa: E402
 from servers import Etcd, Kiwi, Redis  # noqa: E402
 
-COMMON_REQUESTS = 60_000  # of redis-benchmark, by 50 connections; fewer for one
+COMMON_REQUESTS = 40_000  # of redis-benchmark for each second of a run, by 50 connections; fewer for one
 
 
 class Progress:
@@ -39,8 +40,8 @@ class Progress:
         print(f"[{self.done}/{self.steps}, {left:4.0f} s left] {text}", file=sys.stderr, flush=True)
 
 
-def common_requests(cell):
-    return (COMMON_REQUESTS // 10 if cell.clients == 1 else COMMON_REQUESTS) * (4 if cell.pipeline > 1 else 1)
+def common_requests(cell, seconds):
+    return int(seconds * COMMON_REQUESTS / (10 if cell.clients == 1 else 1)) * (4 if cell.pipeline > 1 else 1)
 
 
 def measure_all(options, program, cells):
@@ -53,16 +54,17 @@ def measure_all(options, program, cells):
         for number in range(options.rounds):
             # Each round begins with another server: who comes first finds a quieter disk.
             turn = servers[number % 3:] + servers[:number % 3]
-            for cell in cells:
+            for size, of_size in measure.by_value_size(cells).items():
                 for server in turn:
+                    measure.fill(server, size)
+                for cell, server in itertools.product(of_size, turn):
                     measure.settle(servers)
                     run = measure.one_run(program, server, cell, options.seconds, 1 + number)
                     results[cell].setdefault(server.name, []).append(run)
                     progress.say(f"{cell.title}, {server.name}: {run['rate']:,.0f}/s, P99 {run['p99'] / 1000:.2f} ms")
-            for cell in common_cells:
-                for server in turn:
+                for cell, server in itertools.product([cell for cell in of_size if cell in common], turn):
                     measure.settle(servers)
-                    run = measure.redis_benchmark(server, cell, common_requests(cell))
+                    run = measure.redis_benchmark(server, cell, common_requests(cell, options.seconds))
                     common[cell].setdefault(server.name, []).append(run)
                     progress.say(f"{cell.title}, {server.name}, redis-benchmark: {run['rate']:,.0f}/s")
         titles = {server.name: server.title for server in servers}
@@ -92,15 +94,15 @@ def as_json(results):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--quick", action="store_true", help="six cells in about three minutes, without etcd")
-    parser.add_argument("--rounds", type=int, help="default: 3")
-    parser.add_argument("--seconds", type=float, help="of each run; default: 4, quick 2")
+    parser.add_argument("--rounds", type=int, help="default: 7, quick 3")
+    parser.add_argument("--seconds", type=float, help="of each run; default: 1.5, quick 0.8")
     parser.add_argument("--only", default="", help="cells whose title holds this text")
     parser.add_argument("--no-etcd", action="store_true")
     parser.add_argument("--dir", help="where the data lies while measuring (default: the temporary folder)")
     parser.add_argument("--output", default="bench-results", help="folder (default: %(default)s)")
     options = parser.parse_args()
-    options.rounds = options.rounds or 3
-    options.seconds = options.seconds or (2.0 if options.quick else 4.0)
+    options.rounds = options.rounds or (3 if options.quick else 7)
+    options.seconds = options.seconds or (0.8 if options.quick else 1.5)
     cells = [cell for cell in (quick_grid() if options.quick else whole_grid()) if options.only in cell.title]
     if not cells:
         parser.error(f"no cell's title holds {options.only!r}")

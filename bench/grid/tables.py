@@ -1,7 +1,8 @@
 """What was measured, as Markdown."""
+import dataclasses
 import statistics
 
-from cells import BESIDE_ETCD, FLOORS, GOALS
+from cells import BESIDE_ETCD, FLOOR_LARGE_VALUES, FLOORS, FLOORS_ALONE, GOAL_ALONE, GOALS
 
 
 def median(runs, field):
@@ -9,9 +10,13 @@ def median(runs, field):
     return statistics.median(values) if values else None
 
 
+def ratios(runs, reference):
+    """Of each round: what the machine does besides touches both."""
+    return [a["rate"] / b["rate"] for a, b in zip(runs, reference)]
+
+
 def ratio(runs, reference):
-    """Of each round, then the median: what the machine does besides touches both."""
-    return statistics.median(a["rate"] / b["rate"] for a, b in zip(runs, reference))
+    return statistics.median(ratios(runs, reference))
 
 
 def number(value, digits=0):
@@ -33,22 +38,36 @@ def cells_table(results, servers):
                          number(ratio(runs, by_server["redis"]), 2)] +
                         [number(median(runs, field) / 1000, 2) for field in ("p50", "p99", "p999")] +
                         [number(median(runs, "cpu_us"), 1), number(median(runs, "switches"), 2),
-                         number(median(runs, "syncs"), 3), number(median(runs, "write_amplification"), 1),
-                         number(median(runs, "rss_mb"))])
+                         number(median(runs, "syncs"), 3), number(median(runs, "flushes"), 3),
+                         number(median(runs, "write_amplification"), 1), number(median(runs, "rss_mb"))])
     return table(["", "operations/s", "of redis", "P50 ms", "P99 ms", "P99.9 ms", "CPU us/op", "switches/op", "syncs/SET",
-                  "bytes written per byte", "RSS MB"], rows)
+                  "disk flushes/SET", "bytes written per byte", "RSS MB"], rows)
 
 
 def floors_table(results, server="kiwi-3"):
     rows = []
     for cell, by_server in results.items():
         key = (cell.what, cell.clients, cell.pipeline)
-        if key in FLOORS and cell.value_bytes == 100:
-            got = ratio(by_server[server], by_server["redis"])
+        if key in FLOORS and cell.value_bytes == 100 and (server == "kiwi-3" or cell.what == "set"):
+            floor, goal = (FLOORS[key], GOALS[key]) if server == "kiwi-3" else (FLOORS_ALONE[cell.pipeline], GOAL_ALONE)
+            each = ratios(by_server[server], by_server["redis"])
+            got = statistics.median(each)
             rows.append([cell.title, number(median(by_server["redis"], "rate")), number(median(by_server[server], "rate")),
-                         number(got, 2), number(FLOORS[key], 2), number(GOALS[key], 2),
-                         "goal" if got >= GOALS[key] else "floor" if got >= FLOORS[key] else "**missed**"])
-    return table(["", "redis", server, "ratio", "floor", "goal", "reached"], rows)
+                         number(got, 2), f"{min(each):.2f} to {max(each):.2f}", number(floor, 2), number(goal, 2),
+                         "goal" if got >= goal else "floor" if got >= floor else "**missed**"])
+    return table(["", "redis", server, "ratio", "single rounds", "floor", "goal", "reached"], rows)
+
+
+def large_values_table(results, servers):
+    """The rate with 1 KiB as a share of that with 100 bytes, without pipelines. Empty where not both were run."""
+    rows = []
+    for cell, by_server in results.items():
+        small = results.get(dataclasses.replace(cell, value_bytes=100))
+        if cell.value_bytes == 1024 and cell.pipeline == 1 and small:
+            shares = {server: ratio(by_server[server], small[server]) for server in servers}
+            rows.append([cell.title] + [number(share, 2) for share in shares.values()] +
+                        [number(FLOOR_LARGE_VALUES, 2), "floor" if shares["kiwi-3"] >= FLOOR_LARGE_VALUES else "**missed**"])
+    return table(["", *servers, "floor of kiwi-3", "reached"], rows) if rows else ""
 
 
 def best_beside_etcd(rounds, value_bytes):
@@ -68,10 +87,13 @@ def whole(report, results, common):
             f"{report['rounds']} rounds in turns, {report['seconds']} s each; medians. Ratios are medians of each round's.\n"
             "Each run begins when all servers have finished what earlier ones left them to do, or after 20 s.\n"
             "Redis has `appendfsync always` and is one node. CPU, switches and memory are sums over all nodes of a server; "
-            "syncs are the leader's.\n\n")
+            "syncs are the leader's; flushes are all that the disk did meanwhile.\n\n")
     if common:
         text += "## By redis-benchmark, three nodes, 100 B\n\n" + floors_table(common) + "\n"
     text += "## By kiwi-load, three nodes, 100 B\n\n" + floors_table(results) + "\n"
+    text += "## By kiwi-load, one node, 100 B\n\n" + floors_table(results, "kiwi-1") + "\n"
+    if large := large_values_table(results, servers):
+        text += "## The rate with 1 KiB, as a share of that with 100 B\n\n" + large + "\n"
     if report.get("etcd"):
         rounds = report["etcd"]
         text += ("## etcd, and Kiwi with as many connections\n\netcd by `etcdctl check perf --load xl` (1,000 clients, keys of 256 "

@@ -55,6 +55,7 @@ class Generator {
     for (auto now = begin_us_; now < end_us_; now = now_us()) step(now);
     if (options_.rate != 0)
       result_.behind = due_before(end_us_) - sent_;
+    for (const auto& client : clients_) result_.unanswered += client.connection->unanswered();
     result_.seconds = static_cast<double>(end_us_ - counts_from_us_) / 1e6;
     return std::move(result_);
   }

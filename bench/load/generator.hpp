@@ -37,6 +37,7 @@ struct LoadResult {
   std::vector<std::uint64_t> by_second;         // answers in each second
   std::vector<std::uint64_t> late_by_second;    // ... that took longer than kLateUs
   std::uint64_t behind = 0;                     // open loop: due and never sent
+  std::uint64_t unanswered = 0;                 // sent, and still waiting at the end: in no latency
 };
 
 /// Throws ConnectionFailed.

@@ -58,7 +58,8 @@ int main(int argc, char** argv) {
                                  {"latency_us", result.latencies.summary()},
                                  {"by_second", result.by_second},
                                  {"late_by_second", result.late_by_second},
-                                 {"behind", result.behind}};
+                                 {"behind", result.behind},
+                                 {"unanswered", result.unanswered}};
     std::cout << json.dump() << "\n";
     return 0;
   } catch (const kiwi::bench::ConnectionFailed& e) {

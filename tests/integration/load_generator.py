@@ -57,6 +57,14 @@ def a_stall_is_not_hidden(_):
     expect(latency["max"] >= 900_000 and latency["p90"] >= 100_000, f"the stall of 1 s is not seen: {latency}")
 
 
+def a_stall_that_does_not_end_is_not_hidden(_):
+    with RedisReference() as redis:
+        redis.process.suspend()
+        seen = result(start(redis.redis_port, "--clients", "2", "--rate", "200", "--pipeline", "1000", "--seconds", "0.5", "--warm-up", "0"))
+        redis.process.signal(signal.SIGCONT)
+    expect_equal(seen["unanswered"] + seen["behind"], 100, "commands that were due")
+
+
 def errors_are_counted(_):
     with RedisReference() as redis, redis.connect() as connection:
         connection.call("CONFIG", "SET", "requirepass", "secret")
@@ -72,7 +80,7 @@ def wrong_use(_):
 
 
 def main(options):
-    run_cases(options, [closed_loop, a_stall_is_not_hidden, errors_are_counted, wrong_use])
+    run_cases(options, [closed_loop, a_stall_is_not_hidden, a_stall_that_does_not_end_is_not_hidden, errors_are_counted, wrong_use])
 
 
 if __name__ == "__main__":
