@@ -38,7 +38,7 @@ def puts_per_second(etcd, cell, seconds):
     with open(body, "wb") as file:
         file.write(put_request(cell.value_bytes))
     before = versions(etcd)
-    done = subprocess.run(["h2load", f"--duration={seconds:g}", "--warm-up-time=1", f"--clients={cell.clients}",
+    done = subprocess.run(["h2load", f"--duration={round(seconds * 1000)}ms", "--warm-up-time=1", f"--clients={cell.clients}",
                            f"--max-concurrent-streams={cell.pipeline}", f"--data={body}", "--header=content-type: application/grpc",
                            "--header=te: trailers", etcd.leader_url() + "/etcdserverpb.KV/Put"],
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=120, check=False)

@@ -27,6 +27,7 @@ import tables  # noqa: E402
 from cells import BESIDE_ETCD, FLOORS, quick_grid, whole_grid  # noqa: E402
 from servers import Etcd, Kiwi, Redis  # noqa: E402
 
+ETCD_ROUNDS = 3  # at the most: its own generator takes more than a minute for one
 COMMON_REQUESTS = 40_000  # of redis-benchmark for each second of a run, by 50 connections; fewer for one
 
 
@@ -91,6 +92,19 @@ def as_json(results):
     return [{**dataclasses.asdict(cell), "servers": by_server} for cell, by_server in results.items()]
 
 
+def write_results(folder, report, results, common):
+    """Returns the tables as text."""
+    os.makedirs(folder, exist_ok=True)
+    with open(os.path.join(folder, "bench.json"), "w", encoding="utf-8") as file:
+        json.dump({**report, "cells": as_json(results), "redis_benchmark": as_json(common)}, file, indent=1)
+    text = tables.whole(report, results, common)
+    pictures = plots.draw(results, folder)
+    with open(os.path.join(folder, "bench.md"), "w", encoding="utf-8") as file:
+        file.write("# Benchmark\n\n" + text + "\n" + "\n".join(f"![{name}]({name})" for name in pictures) + "\n")
+    print(f"written: {folder}/bench.md, bench.json, {', '.join(pictures)}", file=sys.stderr)
+    return text
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--quick", action="store_true", help="six cells in about three minutes, without etcd")
@@ -114,20 +128,13 @@ def main():
     try:
         report["fdatasync_us"] = machine.fdatasync_us(folder)
         results, common, report["servers"] = measure_all(options, program, cells)
+        text = write_results(options.output, report, results, common)  # kept even if etcd fails
         if not options.no_etcd and not options.quick:
-            report["etcd"] = [beside_etcd(options, program, number) for number in range(options.rounds)]
+            report["etcd"] = [beside_etcd(options, program, number) for number in range(min(options.rounds, ETCD_ROUNDS))]
+            text = write_results(options.output, report, results, common)
     finally:
         shutil.rmtree(folder, ignore_errors=True)
-    os.makedirs(options.output, exist_ok=True)
-    text = tables.whole(report, results, common)
-    report.update(cells=as_json(results), redis_benchmark=as_json(common))
-    with open(os.path.join(options.output, "bench.json"), "w", encoding="utf-8") as file:
-        json.dump(report, file, indent=1)
-    pictures = plots.draw(results, options.output)
-    with open(os.path.join(options.output, "bench.md"), "w", encoding="utf-8") as file:
-        file.write("# Benchmark\n\n" + text + "\n" + "\n".join(f"![{name}]({name})" for name in pictures) + "\n")
     print(text)
-    print(f"written: {options.output}/bench.md, bench.json, {', '.join(pictures)}", file=sys.stderr)
 
 
 if __name__ == "__main__":
