@@ -70,7 +70,7 @@ std::uint64_t memtable_bytes(const NodeOptions& o) {
 }
 
 /// What the state machine gathers. The more, the less often a key that changes is written to a table
-/// (docs/performance.md).
+/// (docs/experiments.md).
 std::uint64_t unwritten_bytes(const NodeOptions& o, std::uint64_t cache_bytes) {
   return apart(o.id, std::clamp<std::uint64_t>(cache_bytes / 4, 64u << 20, 256u << 20));
 }

@@ -13,7 +13,7 @@ namespace kiwi {
 namespace {
 
 /// Few, so that few clients are served without a wake-up of another thread. Where many wait, the thread that
-/// asks is the one that has most to do, above all where they read (docs/performance.md).
+/// asks is the one that has most to do, above all where they read (docs/experiments.md).
 constexpr std::size_t kMostEntries = 32;
 constexpr std::size_t kMostQueries = 4;
 /// Of one request, and of the value that its key holds.
