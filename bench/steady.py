@@ -70,6 +70,12 @@ def away_and_back(cluster, leader, seconds):
     return time.monotonic() - begin
 
 
+def worst_seconds(late):
+    """The five seconds of a run with the most late answers, in their order."""
+    worst = sorted(range(len(late)), key=late.__getitem__)[-5:]
+    return ", ".join(f"{late[second]:,} at {second} s" for second in sorted(worst) if late[second]) or "none"
+
+
 def open_loop(options, say):
     seconds = 60 * options.minutes
     with Cluster(3) as cluster:
@@ -86,7 +92,8 @@ def open_loop(options, say):
         purged = int(leader.info()["raft_log_purged_index"]) - purged
         say(f"| open loop, {options.minutes:g} min at {rate:,.0f}/s ({options.share:.0%} of the peak), {options.clients} connections | "
             f"P50 {latency['p50'] / 1000:.2f} ms, P99 {latency['p99'] / 1000:.2f} ms, P99.9 {latency['p999'] / 1000:.2f} ms, "
-            f"longest {latency['max'] / 1000:.0f} ms, later than 20 ms {sum(late):,} in {sum(n > 0 for n in late)} of the seconds | "
+            f"longest {latency['max'] / 1000:.0f} ms, later than 20 ms {sum(late):,} in {sum(n > 0 for n in late)} of the seconds "
+            f"(most: {worst_seconds(late)}; the kill is at {seconds / 6:.0f} s) | "
             f"{latency['count']:,} SETs, errors {seen['errors'] or 'none'}, never sent "
             f"{seen['behind']}, unanswered at the end {seen['unanswered']}; "
             f"elections {elections(cluster) - term}; {purged:,} entries purged; {living} nodes at the end; "
