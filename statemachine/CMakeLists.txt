@@ -21,6 +21,7 @@ kiwi_library(statemachine
     digest.cpp
     engine/key_cursor.cpp
     engine/new_table.cpp
+    engine/old_generations.cpp
     engine/read_view.cpp
     engine/record_cache.cpp
     engine/write_back.cpp

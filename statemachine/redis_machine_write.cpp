@@ -57,7 +57,7 @@ void RedisMachine::Impl::begin_write_back() {
     content.membership_row = encode_membership(membership);
   content.applied = state.applied.index;
   content.least_table_bytes = least_table_bytes;
-  content.changes = overlay->end_generation(write_back ? write_back->keys() : nullptr);
+  content.changes = overlay->end_generation(write_back ? write_back->keys() : nullptr, 2 * most_unwritten);
   write_back = std::make_shared<WriteBack>(*database, std::move(content));
   write_back_offered = false;
   membership_changed = false;

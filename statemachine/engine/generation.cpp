@@ -11,11 +11,12 @@ constexpr std::size_t kCacheLineBytes = 64;
 }
 
 const Generation::Entry* Generation::any_with(std::uint64_t hash) const {
-  if (index_.empty())
+  const auto& shard = shard_of(hash);
+  if (shard.places.empty())
     return nullptr;
-  auto at = hash & mask();
-  while (index_[at].entry != nullptr && index_[at].hash != hash) at = (at + 1) & mask();
-  return index_[at].entry;
+  auto at = hash & shard.mask();
+  while (shard.places[at].entry != nullptr && shard.places[at].hash != hash) at = (at + 1) & shard.mask();
+  return shard.places[at].entry;
 }
 
 bool Generation::fetch_entry(std::uint64_t hash) const {
@@ -39,10 +40,10 @@ bool Generation::fetch_content(std::uint64_t hash) const {
 }
 
 Generation::Entry& Generation::add(std::uint64_t hash, std::string_view key) {
-  if (3 * (entries_.size() + 1) > 2 * index_.size())
-    grow(std::max<std::size_t>(64, 2 * index_.size()));
+  auto& shard = index_[shard_number(hash)];
+  shard.make_room_for_one();
   entries_.push_back({hash, std::string(key), {}});
-  place(entries_.back());
+  shard.put({hash, &entries_.back()});
   return entries_.back();
 }
 
@@ -51,22 +52,21 @@ bool Generation::destroy_some(std::size_t most) {
   return !entries_.empty();
 }
 
-void Generation::expect(std::size_t entries) {
-  std::size_t places = 64;
-  while (3 * entries > 2 * places) places *= 2;
-  if (places > index_.size())
-    grow(places);
+void Generation::Shard::make_room_for_one() {
+  if (3 * (used + 1) <= 2 * places.size())
+    return;
+  Shard larger{std::vector<Place>(std::max<std::size_t>(8, 2 * places.size()))};
+  for (const auto& place : places)
+    if (place.entry != nullptr)
+      larger.put(place);
+  *this = std::move(larger);
 }
 
-void Generation::grow(std::size_t places) {
-  index_.assign(places, {});
-  for (auto& entry : entries_) place(entry);
-}
-
-void Generation::place(Entry& entry) {
-  auto at = entry.hash & mask();
-  while (index_[at].entry != nullptr) at = (at + 1) & mask();
-  index_[at] = {entry.hash, &entry};
+void Generation::Shard::put(const Place& place) {
+  auto at = place.hash & mask();
+  while (places[at].entry != nullptr) at = (at + 1) & mask();
+  places[at] = place;
+  ++used;
 }
 
 std::vector<const Generation::Entry*> Generation::changed_in_order(std::uint64_t from_hash) const {

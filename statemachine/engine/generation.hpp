@@ -3,6 +3,7 @@
 // Changes of a run of whole entries that the database does not hold yet: what one WriteBack will take to it.
 // While it is written, and until the next one is, it is also the memory of what it holds.
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -35,10 +36,11 @@ struct Generation {
 
   /// Null: this generation does not know the key.
   const Entry* find(std::uint64_t hash, std::string_view key) const {
-    if (index_.empty())
+    const auto& shard = shard_of(hash);
+    if (shard.places.empty())
       return nullptr;
-    for (auto at = hash & mask();; at = (at + 1) & mask()) {
-      const auto& place = index_[at];
+    for (auto at = hash & shard.mask();; at = (at + 1) & shard.mask()) {
+      const auto& place = shard.places[at];
       if (place.entry == nullptr)
         return nullptr;
       if (place.hash == hash && place.entry->key == key)
@@ -51,8 +53,8 @@ struct Generation {
   /// Three steps that ask the CPU for what find() and a change of the record will look at. Each needs what
   /// the one before fetched. True: this generation probably knows the key.
   bool fetch_place(std::uint64_t hash) const {
-    if (!index_.empty())
-      __builtin_prefetch(&index_[hash & mask()]);
+    if (const auto& shard = shard_of(hash); !shard.places.empty())
+      __builtin_prefetch(&shard.places[hash & shard.mask()]);
     return false;
   }
   bool fetch_entry(std::uint64_t hash) const;
@@ -63,8 +65,6 @@ struct Generation {
   /// For one that nobody looks into any more: destroys up to `most` entries. True: there are others.
   bool destroy_some(std::size_t most);
   const std::deque<Entry>& entries() const { return entries_; }
-  /// There will be about so many.
-  void expect(std::size_t entries);
   /// Gives all changes, but for `erased_all`, in the order of their rows.
   void collect(RowSink& rows) const;
   /// The changed slots in the order of their rows, from this hash on.
@@ -78,19 +78,29 @@ struct Generation {
   std::uint64_t bytes = 0;  // about what it takes in memory
 
  private:
-  /// Open addressing, at most two thirds full, a power of two: one look into memory finds that a key is not
-  /// there, and a second one its entry. std::unordered_map took three to five.
   struct Place {
     std::uint64_t hash = 0;
     Entry* entry = nullptr;
   };
-  std::uint64_t mask() const { return index_.size() - 1; }
+  /// Open addressing: one look into memory finds that a key is not there, and a second one its entry.
+  /// std::unordered_map took three to five.
+  struct Shard {
+    std::vector<Place> places;  // none, or a power of two; at most two thirds full
+    std::size_t used = 0;
+
+    std::uint64_t mask() const { return places.size() - 1; }
+    void make_room_for_one();
+    void put(const Place& place);
+  };
+  /// The first bits of a hash choose its shard, and each grows by itself. To make one table for a whole
+  /// generation held up the node for 50 ms.
+  static constexpr unsigned kShardBits = 6;
+  static std::size_t shard_number(std::uint64_t hash) { return hash >> (64 - kShardBits); }
+  const Shard& shard_of(std::uint64_t hash) const { return index_[shard_number(hash)]; }
   /// Of some key with this hash; null: none.
   const Entry* any_with(std::uint64_t hash) const;
-  void grow(std::size_t places);
-  void place(Entry& entry);
 
-  std::vector<Place> index_;
+  std::array<Shard, 1u << kShardBits> index_;
   std::deque<Entry> entries_;
 };
 

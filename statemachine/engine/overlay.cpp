@@ -341,14 +341,15 @@ void Overlay::load_first_deadline() {
   index_.reset();
 }
 
-std::shared_ptr<const Generation> Overlay::end_generation(std::shared_ptr<const KeyTable> keys_of_old) {
+std::shared_ptr<const Generation> Overlay::end_generation(std::shared_ptr<const KeyTable> keys_of_old,
+                                                          std::uint64_t most_bytes) {
   const auto first = first_deadline();
   auto next = std::make_shared<Generation>();
-  next->expect(now_->size());  // it will be about as large: no growing in between
   if (before_)
     earlier_.take(*before_, std::move(keys_of_old));
   // From here on nothing fails.
-  old_ = std::exchange(before_, std::exchange(now_, std::move(next)));
+  if (auto old = std::exchange(before_, std::exchange(now_, std::move(next))))
+    old_.add(std::move(old), most_bytes - std::min(most_bytes, before_->bytes));
   index_.reset();
   database_first_ms_ = first;
   first_unsure_ = false;

@@ -18,6 +18,7 @@
 #include "statemachine/engine/generation.hpp"
 #include "statemachine/engine/key_memory.hpp"
 #include "statemachine/engine/key_view.hpp"
+#include "statemachine/engine/old_generations.hpp"
 #include "statemachine/engine/record_cache.hpp"
 
 namespace kiwi {
@@ -82,14 +83,12 @@ class Overlay final : public KeyView {
   /// About what the changes take in memory that no generation before holds.
   std::uint64_t bytes() const { return now_->bytes; }
   /// Ends this generation. Requires that the one before is in the database: nobody needs that any more.
-  /// `keys_of_old`: its keys, which stay; may be null.
-  std::shared_ptr<const Generation> end_generation(std::shared_ptr<const KeyTable> keys_of_old);
-  /// For each entry: destroys a part of what end_generation() left. All at once takes a while, and meanwhile
-  /// every other thread waits for malloc.
-  void destroy_some_old() {
-    if (old_ && !old_->destroy_some(4))
-      old_.reset();
-  }
+  /// `keys_of_old`: its keys, which stay; may be null. `most_bytes`: for all generations that have ended;
+  /// the last two stay whatever they take.
+  std::shared_ptr<const Generation> end_generation(std::shared_ptr<const KeyTable> keys_of_old,
+                                                   std::uint64_t most_bytes);
+  /// For each entry: destroys a part of what end_generation() left.
+  void destroy_some_old() { old_.destroy_some(); }
   /// Between two batches: holds on to nothing of the database.
   void release() { index_.reset(); }
   /// Right after opening.
@@ -119,7 +118,7 @@ class Overlay final : public KeyView {
   rocksdb::PinnableSlice value_;
   std::shared_ptr<Generation> now_ = std::make_shared<Generation>();
   std::shared_ptr<Generation> before_;  // null: none, or all keys were erased since
-  std::shared_ptr<Generation> old_;     // what is left of the one before that
+  OldGenerations old_;                  // what is left of those before that one
   KeyMemory earlier_;                   // of the generations before that one
 
   /// The earliest deadline of the database's index that this generation does not remove; 0: none. Below it

@@ -1,6 +1,7 @@
 kiwi_test(statemachine_test
   SOURCES
     backup_test.cpp
+    generation_test.cpp
     glob_test.cpp
     key_memory_test.cpp
     keys_test.cpp
