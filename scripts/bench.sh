@@ -2,7 +2,7 @@
 # Measures Kiwi beside a Redis that syncs every write, and a three-node etcd, in turns within one run: rates, latencies,
 # CPU, syncs and bytes written for each operation. Installs what is missing, builds, writes bench-results/.
 #
-#   scripts/bench.sh            all cells, 7 rounds: about 50 minutes
+#   scripts/bench.sh            all cells, 7 rounds: about 45 minutes
 #   scripts/bench.sh --quick    six cells: about 3 minutes
 #   scripts/bench.sh --help     the other flags
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
