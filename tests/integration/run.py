@@ -31,6 +31,7 @@ class Test:
 
 
 TESTS = [
+    Test("reserved_ports", 60),
     Test("start_stop", 120),
     Test("run_script", 180, in_quick=False),
     Test("protocol", 120),
@@ -107,6 +108,8 @@ def run_lane(tests, options, counts):
         kind = {0: "passed", UNAVAILABLE: "unavailable"}.get(code, "failed")
         lines = [f"{kind if kind != 'failed' else 'FAILED':11} {test.name} ({seconds:.1f} s)"]
         if kind == "failed":
+            # The reasons first: whoever shows only the beginning of a report must not lose them behind the logs.
+            lines += ["    " + line.strip() for line in output.splitlines() if line.lstrip().startswith("FAILED")]
             lines.append("    " + output.rstrip().replace("\n", "\n    "))
         elif kind == "unavailable":
             lines.append("    " + output.rstrip().split("\n")[-1])

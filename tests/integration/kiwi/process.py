@@ -11,34 +11,37 @@ _libc = ctypes.CDLL(None, use_errno=True)
 _PR_SET_PDEATHSIG = 1
 _TICKS = os.sysconf("SC_CLK_TCK")
 _ports = random.Random(os.getpid() * 7919)
-_given = set()
+_held = []  # sockets, until the test ends
 
 
-def _listens(port):
-    """Whether something could listen on this port now."""
-    with socket.socket() as probe:
-        try:
-            probe.bind(("127.0.0.1", port))
-        except OSError:
-            return False
-    return True
+def _hold(port):
+    """A socket that keeps this port from other tests; None if it is taken. It does not listen, so connections are
+    refused, and a server that sets SO_REUSEADDR can listen there."""
+    holder = socket.socket()
+    try:
+        holder.bind(("127.0.0.1", port))
+    except OSError:
+        holder.close()
+        return None
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # only now: else two tests could both bind
+    return holder
 
 
 def free_port():
-    """A loopback port that nobody listens on, below the range of outgoing connections."""
+    """A loopback port that nobody listens on, and that no other test gets while this one runs."""
     return free_ports([0])
 
 
 def free_ports(offsets):
-    """A port so that it and the ports at these offsets from it are free, all below the range of outgoing connections:
-    inside that range a port that is free now may be a connection's own a moment later."""
+    """As free_port(), and so are the ports at these offsets from it. All are below the range of outgoing connections."""
     while True:
         port = _ports.randrange(15000, 32000 - max(offsets))
-        wanted = {port + offset for offset in offsets}
-        if wanted & _given or not all(_listens(each) for each in wanted):
-            continue
-        _given.update(wanted)
-        return port
+        holders = [_hold(port + offset) for offset in offsets]
+        if all(holders):
+            _held.extend(holders)
+            return port
+        for holder in filter(None, holders):
+            holder.close()
 
 
 class Process:

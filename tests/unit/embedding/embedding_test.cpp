@@ -17,7 +17,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// A port that was free a moment ago.
+/// A port that nobody else is given until this program ends: its socket stays open. A node can listen there.
 std::uint16_t free_port() {
   const int socket = ::socket(AF_INET, SOCK_STREAM, 0);
   sockaddr_in address{};
@@ -26,7 +26,8 @@ std::uint16_t free_port() {
   socklen_t size = sizeof address;
   EXPECT_EQ(0, ::bind(socket, reinterpret_cast<sockaddr*>(&address), size));
   EXPECT_EQ(0, ::getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size));
-  ::close(socket);
+  const int on = 1;
+  EXPECT_EQ(0, ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on));
   return ntohs(address.sin_port);
 }
 
