@@ -124,7 +124,8 @@ Reply RedisMachine::Impl::apply_entry(const Entry& entry, const Decoded<ClientRe
   }
   state.applied = entry.id;
   unwritten = true;
-  overlay->destroy_some_old();
+  // As fast as the entry may fill the new generation: an MSET brings many keys.
+  overlay->destroy_some_old(request ? request->command.args.size() : 0);
   ++totals.entries_applied;
   return reply;
 }

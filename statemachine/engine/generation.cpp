@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "messages/fault_points.hpp"
+#include "statemachine/engine/prefetch.hpp"
 
 namespace kiwi {
 namespace {
@@ -25,6 +26,7 @@ bool Generation::fetch_entry(std::uint64_t hash) const {
     return false;
   const auto* begin = reinterpret_cast<const char*>(entry);
   for (std::size_t at = 0; at < sizeof(Entry); at += kCacheLineBytes) __builtin_prefetch(begin + at);
+  __builtin_prefetch(begin + sizeof(Entry) - 1);  // it need not begin where a line does
   return true;
 }
 
@@ -33,9 +35,7 @@ bool Generation::fetch_content(std::uint64_t hash) const {
   if (entry == nullptr)
     return false;
   __builtin_prefetch(entry->key.data());
-  // Its reference count lies before the bytes: to replace it is to count it down.
-  if (const auto payload = entry->slot.record.payload.view(); !payload.empty())
-    __builtin_prefetch(payload.data() - sizeof(void*));
+  prefetch_value(entry->slot.record.payload);
   return true;
 }
 
@@ -48,7 +48,13 @@ Generation::Entry& Generation::add(std::uint64_t hash, std::string_view key) {
 }
 
 bool Generation::destroy_some(std::size_t most) {
-  for (; most > 0 && !entries_.empty(); --most) entries_.pop_front();
+  // A key has at most one deadline in each of the sets: they are empty when the entries are.
+  for (; most > 0 && !entries_.empty(); --most) {
+    entries_.pop_front();
+    for (auto* deadlines : {&added, &removed})
+      if (!deadlines->empty())
+        deadlines->erase(deadlines->begin());
+  }
   return !entries_.empty();
 }
 

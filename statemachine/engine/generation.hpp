@@ -62,7 +62,8 @@ struct Generation {
   /// Requires a key that it does not know. The entry stays where it is.
   Entry& add(std::uint64_t hash, std::string_view key);
   std::size_t size() const { return entries_.size(); }
-  /// For one that nobody looks into any more: destroys up to `most` entries. True: there are others.
+  /// For one that nobody looks into any more: destroys up to `most` entries, and as many deadlines. True:
+  /// there are others.
   bool destroy_some(std::size_t most);
   const std::deque<Entry>& entries() const { return entries_; }
   /// Gives all changes, but for `erased_all`, in the order of their rows.
@@ -92,15 +93,16 @@ struct Generation {
     void make_room_for_one();
     void put(const Place& place);
   };
-  /// The first bits of a hash choose its shard, and each grows by itself. To make one table for a whole
-  /// generation held up the node for 50 ms.
-  static constexpr unsigned kShardBits = 6;
-  static std::size_t shard_number(std::uint64_t hash) { return hash >> (64 - kShardBits); }
+  /// Each shard grows by itself: to make one table for a whole generation held up the node for 50 ms. Bits
+  /// from the middle of a hash choose it. The last ones choose the place, and keys that come in the order of
+  /// SCAN share the first ones.
+  static constexpr std::size_t kShards = 64;
+  static std::size_t shard_number(std::uint64_t hash) { return (hash >> 32) % kShards; }
   const Shard& shard_of(std::uint64_t hash) const { return index_[shard_number(hash)]; }
   /// Of some key with this hash; null: none.
   const Entry* any_with(std::uint64_t hash) const;
 
-  std::array<Shard, 1u << kShardBits> index_;
+  std::array<Shard, kShards> index_;
   std::deque<Entry> entries_;
 };
 

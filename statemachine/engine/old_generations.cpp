@@ -1,5 +1,6 @@
 #include "statemachine/engine/old_generations.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace kiwi {
@@ -10,8 +11,8 @@ void OldGenerations::add(std::shared_ptr<Generation> generation, std::uint64_t m
     generations_.erase(generations_.begin());
 }
 
-void OldGenerations::destroy_some() {
-  if (!generations_.empty() && !generations_.front()->destroy_some(kEntriesPerStep))
+void OldGenerations::destroy_some(std::size_t at_least) {
+  if (!generations_.empty() && !generations_.front()->destroy_some(std::max(kEntriesPerStep, at_least)))
     generations_.erase(generations_.begin());
 }
 

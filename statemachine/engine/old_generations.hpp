@@ -24,8 +24,8 @@ class OldGenerations {
   /// Earlier ones are destroyed at once, oldest first, while there are more than kMost in all or they took
   /// more than `most_bytes` together when they were whole. Allocates nothing.
   void add(std::shared_ptr<Generation> generation, std::uint64_t most_bytes);
-  /// One step, in the oldest.
-  void destroy_some();
+  /// One step, in the oldest: kEntriesPerStep, or `at_least` entries.
+  void destroy_some(std::size_t at_least = 0);
 
  private:
   std::uint64_t bytes() const;

@@ -88,7 +88,7 @@ class Overlay final : public KeyView {
   std::shared_ptr<const Generation> end_generation(std::shared_ptr<const KeyTable> keys_of_old,
                                                    std::uint64_t most_bytes);
   /// For each entry: destroys a part of what end_generation() left.
-  void destroy_some_old() { old_.destroy_some(); }
+  void destroy_some_old(std::size_t at_least) { old_.destroy_some(at_least); }
   /// Between two batches: holds on to nothing of the database.
   void release() { index_.reset(); }
   /// Right after opening.

@@ -5,6 +5,8 @@
 #include <numeric>
 #include <utility>
 
+#include "statemachine/engine/prefetch.hpp"
+
 namespace kiwi {
 
 RecordCache::RecordCache(std::uint64_t most_bytes) {
@@ -69,8 +71,8 @@ bool RecordCache::Shard::fetch_content(std::uint64_t hash) const {
   const auto* line = any_with(hash);
   if (line == nullptr || line->key.empty())
     return false;
-  __builtin_prefetch(line->key.data() - sizeof(void*));  // its reference count lies before the bytes
-  __builtin_prefetch(line->record.payload.view().data());
+  __builtin_prefetch(line->key.data());
+  prefetch_value(line->record.payload);
   return true;
 }
 

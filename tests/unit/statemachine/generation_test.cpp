@@ -71,5 +71,22 @@ TEST_F(OldGenerationsTest, SmallOnesDoNotPileUp) {
   EXPECT_TRUE(first.expired());
 }
 
+TEST_F(OldGenerationsTest, ACommandWithManyKeysDestroysAsMany) {
+  const auto old = add(1);
+  old_.destroy_some(2 * OldGenerations::kEntriesPerStep);
+  EXPECT_TRUE(old.expired());
+}
+
+TEST_F(OldGenerationsTest, DeadlinesGoInStepsToo) {
+  const auto old = add(1).lock();
+  for (std::uint64_t i = 0; i < old->size(); ++i) {
+    old->added.emplace(100 + i, "key");
+    old->removed.emplace(1 + i, "key");
+  }
+  old_.destroy_some();
+  EXPECT_EQ(old->added.size(), OldGenerations::kEntriesPerStep);
+  EXPECT_EQ(old->removed.size(), OldGenerations::kEntriesPerStep);
+}
+
 }  // namespace
 }  // namespace kiwi
