@@ -1,6 +1,7 @@
 include(${CMAKE_CURRENT_SOURCE_DIR}/peer_sources.cmake)
 kiwi_library(actors
   SOURCES
+    admission.cpp
     client_requests.cpp
     client_socket.cpp
     io_turn.cpp

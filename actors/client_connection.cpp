@@ -17,6 +17,17 @@ constexpr std::uint64_t kReplyBudgetBytes = 32ull << 20;
 // The transport holds a second copy of what the client does not take.
 constexpr std::size_t kHandOver = 128 << 10;
 constexpr auto kCloseLimit = 5s;
+// One command of up to this weight, with none before or behind it, waits for no turn: a health check, an
+// operator, a client that does not pipeline. The limit of clients bounds these.
+constexpr std::uint64_t kExemptWeight = 4 << 10;
+// More input counts as this much in the order of turns: a large value must get its turn in time, too.
+constexpr std::uint64_t kLongInputBytes = 16 << 10;
+
+std::uint64_t admission_weight(const RedisCommand& command) {
+  std::uint64_t weight = Admission::kCommandWeight;
+  for (const auto& argument : command.args) weight += argument.size();
+  return weight;
+}
 }  // namespace
 
 ClientConnection::ClientConnection(ClientTransport& transport, std::shared_ptr<RedisShared> shared,
@@ -25,6 +36,12 @@ ClientConnection::ClientConnection(ClientTransport& transport, std::shared_ptr<R
       shared_(std::move(shared)),
       session_(shared_->registry, shared_->options.environment, std::move(facts), transport.now_ms()),
       parser_(shared_->options.limits) {}
+
+ClientConnection::~ClientConnection() {
+  shared_->admission.release(weight_);
+  if (waits_for_turn())
+    shared_->admission.leave(ticket_);
+}
 
 void ClientConnection::received(std::string_view bytes) {
   shared_->registry->totals().input_bytes += bytes.size();
@@ -41,12 +58,7 @@ void ClientConnection::pump() {
   if (std::exchange(pumping_, true))
     return;
   for (bool waiting = true; waiting;) {
-    while (!full()) {
-      auto command = parser_.next();
-      if (!command)
-        break;
-      execute(*command);
-    }
+    take_commands();
     submit();
     if (parser_.error() && !closing_ && !full()) {
       ++shared_->registry->totals().protocol_errors;
@@ -69,6 +81,50 @@ void ClientConnection::pump() {
     transport_.end();
   else
     transport_.room();
+}
+
+void ClientConnection::take_commands() {
+  auto terms = turn_;
+  while (!full()) {
+    auto command = next_ ? std::exchange(next_, std::nullopt) : parser_.next();
+    if (!command)
+      return;
+    if (!terms)
+      terms = ask_admission(*command);
+    if (terms)
+      execute(*command, *terms);
+    else
+      next_ = std::move(command);
+  }
+}
+
+std::optional<ClientConnection::Terms> ClientConnection::ask_admission(const RedisCommand& first) {
+  const auto weight = admission_weight(first);
+  const auto behind = parser_.buffered_bytes();
+  // Not charged either: many such connections would leave the others no turn.
+  if (slots_.empty() && behind == 0 && weight <= kExemptWeight)
+    return Terms::exempt;
+  if (shared_->admission.open())
+    return Terms::charged;
+  ticket_ = shared_->admission.join(id(), std::min(weight + behind, kLongInputBytes), transport_.now_ms());
+  ++shared_->registry->totals().admission_waits;
+  return std::nullopt;
+}
+
+std::uint64_t ClientConnection::take_turn(Admission::Verdict verdict) {
+  KIWI_ASSERT(waits_for_turn() && next_, "turns are for commands that wait");
+  const auto before = admission_weight(*next_) + parser_.buffered_bytes();
+  ticket_ = 0;
+  turn_ = verdict == Admission::Verdict::admitted ? Terms::charged : Terms::refused;
+  pump();
+  turn_.reset();
+  return before - parser_.buffered_bytes();
+}
+
+void ClientConnection::charge(Slot& slot, const RedisCommand& command) {
+  slot.weight = admission_weight(command);
+  weight_ += slot.weight;
+  shared_->admission.charge(slot.weight);
 }
 
 void ClientConnection::input_over() {
@@ -153,20 +209,28 @@ std::uint64_t ClientConnection::in_flight_limit() const {
 }
 
 bool ClientConnection::full() const {
-  return closing_ || slots_.size() >= in_flight_limit() || unsent() >= shared_->options.max_unsent_bytes;
+  return closing_ || waits_for_turn() || slots_.size() >= in_flight_limit() ||
+         unsent() >= shared_->options.max_unsent_bytes;
 }
 
 void ClientConnection::note_reply_size(std::uint64_t bytes) {
   reply_estimate_ = std::max(bytes, reply_estimate_ - reply_estimate_ / 8);
 }
 
-void ClientConnection::execute(const RedisCommand& command) {
+void ClientConnection::execute(const RedisCommand& command, Terms terms) {
   auto step = session_.handle(command, transport_.now_ms());
   auto slot = first_slot_ + slots_.size();
   slots_.emplace_back();
   slots_.back().version = session_.version();
   if (auto* submit = std::get_if<SubmitCommand>(&step)) {
     slots_.back().key_slot = submit->slot;
+    if (terms == Terms::refused) {
+      ++shared_->registry->totals().admission_refusals;
+      refuse(slot, AnswerKind::overloaded, {});
+      return;
+    }
+    if (terms == Terms::charged)
+      charge(slots_.back(), command);
     shared_->requests.add(session_.id(), slot, submit->mode, command, submit->fast);
     requests_made_ = true;
     return;
@@ -216,6 +280,8 @@ void ClientConnection::fill(std::uint64_t slot, Reply reply, bool close) {
     return;
   auto& s = slots_[slot - first_slot_];
   KIWI_ASSERT(!s.done, "each command is answered once");
+  weight_ -= s.weight;
+  shared_->admission.release(s.weight);
   s.done = true;
   s.close = close;
   s.reply = std::move(reply);
@@ -237,6 +303,9 @@ Reply ClientConnection::refusal_of(std::uint64_t slot, const caf::error& error) 
 }
 
 void ClientConnection::write_ready() {
+  const bool borrows = out_.empty() && !slots_.empty() && slots_.front().done;
+  if (borrows)
+    std::swap(out_, shared_->reply_buffer);
   bool close = false;
   while (!slots_.empty() && slots_.front().done && !close) {
     if (KIWI_MUTANT(reply_to_next) && slots_.size() > 1 && slots_[1].done)
@@ -254,6 +323,8 @@ void ClientConnection::write_ready() {
   info.waiting_replies = slots_.size();
   info.query_buffer_bytes = parser_.buffered_bytes();
   hand_over();
+  if (borrows && out_.empty())
+    std::swap(out_, shared_->reply_buffer);
   info.reply_buffer_bytes = unsent();
   if (close || (closing_ && slots_.empty())) {
     slots_.clear();

@@ -5,7 +5,8 @@
 // (client_socket.hpp) and by the laboratory's simulated connections.
 //
 // Bounded on both sides: a connection with too many commands in flight, or too many bytes that the client
-// does not take, is full, and its transport should not read on until ClientTransport::room().
+// does not take, is full, and its transport should not read on until ClientTransport::room(). So is one that
+// waits for its turn because the replica has enough work (admission.hpp).
 
 #include <caf/all.hpp>
 #include <chrono>
@@ -19,6 +20,7 @@
 #include <variant>
 #include <vector>
 
+#include "actors/admission.hpp"
 #include "actors/byte_queue.hpp"
 #include "actors/client_requests.hpp"
 #include "actors/redis_server.hpp"
@@ -32,6 +34,10 @@ struct RedisShared {
   RedisOptions options;
   std::shared_ptr<ClientRegistry> registry = std::make_shared<ClientRegistry>();
   ClientRequests requests;
+  /// Who gives it limits must hand out its turns: ClientConnection::take_turn.
+  Admission admission;
+  /// Empty between two uses. Lent to who writes replies, so that all use the same memory.
+  ByteQueue reply_buffer;
 };
 
 /// What only the replica can answer, and its answer. Same order in both.
@@ -69,11 +75,17 @@ class ClientConnection {
  public:
   /// `transport` must live as long.
   ClientConnection(ClientTransport& transport, std::shared_ptr<RedisShared> shared, ConnectionFacts facts);
+  ~ClientConnection();
+  ClientConnection(const ClientConnection&) = delete;
+  ClientConnection& operator=(const ClientConnection&) = delete;
 
   /// Bytes from the client.
   void received(std::string_view bytes);
   /// Takes commands while there is room for their replies.
   void pump();
+  /// Admission::next has named it: the commands that it has read go to the replica, or are refused. Returns
+  /// about how many bytes of input that was.
+  std::uint64_t take_turn(Admission::Verdict verdict);
   /// This many bytes of what write() took have left.
   void transferred(std::uint64_t written);
   /// To one command. pump() writes what is ready: once for all that were answered together.
@@ -87,6 +99,7 @@ class ClientConnection {
 
   std::uint64_t id() const { return session_.id(); }
   bool full() const;
+  bool waits_for_turn() const { return ticket_ != 0; }
   /// Nothing more is read or taken; ends when everything is written.
   bool closing() const { return closing_; }
 
@@ -97,10 +110,18 @@ class ClientConnection {
     bool close = false;
     RespVersion version = RespVersion::resp2;
     std::uint16_t key_slot = 0;
+    std::uint64_t weight = 0;  // what Admission was charged
     Reply reply;
   };
 
-  void execute(const RedisCommand& command);
+  /// On what terms commands are taken from the parser.
+  enum class Terms { charged, exempt, refused };
+
+  /// Nothing: it waits for its turn now.
+  std::optional<Terms> ask_admission(const RedisCommand& first);
+  void take_commands();
+  void execute(const RedisCommand& command, Terms terms);
+  void charge(Slot& slot, const RedisCommand& command);
   void submit();
   template <class Expected, class MakeReply>
   void ask(const ReplicaQuestion& question, std::uint64_t slot, MakeReply make_reply);
@@ -130,6 +151,10 @@ class ClientConnection {
   std::uint64_t with_transport_ = 0;           // given to it, not yet taken by the socket
   std::uint64_t reply_estimate_ = 512 * 1024;  // of large replies, decaying: bounds what is asked for at once
   std::uint64_t read_us_ = 0;                  // when the bytes came that are looked at; 0: not measured
+  std::optional<RedisCommand> next_;           // taken from the parser, and not admitted yet
+  std::uint64_t weight_ = 0;                   // of all slots that are not done
+  Admission::Ticket ticket_ = 0;               // while it waits for its turn
+  std::optional<Terms> turn_;                  // within take_turn()
   bool requests_made_ = false;                 // since the last submit()
   bool pumping_ = false;
   bool input_over_ = false;

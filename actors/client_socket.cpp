@@ -40,6 +40,9 @@ void ClientSocket::ready(std::uint32_t events, std::span<char> buffer) {
   const bool broken = (events & (EPOLLERR | EPOLLHUP)) != 0;
   if (!broken && (events & EPOLLOUT) != 0)
     write_on();
+  // Only when it sends on: most clients wait for their answers, which saves two system calls a turn.
+  if (connection_.full() && (events & EPOLLIN) != 0)
+    wait_for(waits_for_ & ~std::uint32_t{EPOLLIN});
   if (!ended_ && (waits_for_ & EPOLLIN) != 0 && (broken || (events & EPOLLIN) != 0))
     read(buffer, broken);  // finds out what is broken, behind what came before
   else if (broken)
@@ -57,7 +60,7 @@ void ClientSocket::read(std::span<char> buffer, bool broken) {
   } else if (got == 0 || !comes_later()) {
     end();
   }
-  if (input_over_ || connection_.full())
+  if (input_over_ || (connection_.full() && !connection_.waits_for_turn()))
     wait_for(waits_for_ & ~std::uint32_t{EPOLLIN});
 }
 

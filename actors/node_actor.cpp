@@ -191,6 +191,7 @@ std::optional<std::string> NodeState::serve_redis() {
   auto options = plan.redis;
   options.bind_address = plan.bind_address;
   options.port = identity.address.redis_port;
+  options.admission.wait_ms = plan.replica.request_timeout_ms;
   options.replica = replica;
   options.log = log;
   auto server = spawn_redis_server(self->system(), std::move(options));

@@ -84,8 +84,9 @@ void PollSet::change(int fd, Tag tag, std::uint32_t events) {
   KIWI_ASSERT(done == 0, "only what is in the set changes");
 }
 
-std::span<const epoll_event> PollSet::look() {
-  const int ready = ::epoll_wait(fd_, events_.data(), static_cast<int>(events_.size()), 0);
+std::span<const epoll_event> PollSet::look(std::size_t most) {
+  KIWI_ASSERT(most > 0 && most <= events_.size(), "the events have room");
+  const int ready = ::epoll_wait(fd_, events_.data(), static_cast<int>(most), 0);
   return {events_.data(), ready > 0 ? static_cast<std::size_t>(ready) : 0};
 }
 

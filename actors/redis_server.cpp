@@ -29,19 +29,31 @@ constexpr auto kAcceptPause = 100ms;  // when there is no descriptor left
 constexpr std::size_t kTurnBytes = 1 << 20;
 // Behind answers, as long as somebody asks again.
 constexpr int kLooks = 6;
+// About so much input of all connections waits for admission here; the rest stays in their sockets.
+constexpr std::size_t kWaitingBytes = 64 << 20;
+// Sockets of one look, where each may bring ClientSocket::kMostBytes: twice kTurnBytes.
+constexpr std::size_t kLongReads = 32;
+// Answers make room, and admit the next ones. This is for when none come.
+constexpr auto kQueueCheck = 20ms;
 
 /// Answers are on their way, or a client does not take them: it has had its time.
 struct GiveUpClient {
   std::uint64_t client = 0;
 };
 
+/// Somebody waits for admission.
+struct CheckQueue {
+  bool at_once = false;  // a turn was too short for all that may go
+};
+
 using ServerImpl = ClientPort::extend<caf::reacts_to<GiveUpClient>, caf::reacts_to<caf::open_atom>,
-                                      caf::reacts_to<caf::close_atom>>;
+                                      caf::reacts_to<caf::close_atom>, caf::reacts_to<CheckQueue>>;
 
 }  // namespace
 }  // namespace kiwi
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::GiveUpClient)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::CheckQueue)
 
 namespace kiwi {
 
@@ -57,6 +69,7 @@ struct ServerState : ClientHost {
 
   void start(std::shared_ptr<RedisShared> with, OwnedSocket listening) {
     shared = std::move(with);
+    shared->admission = Admission(shared->options.admission);
     door = std::move(listening);
     sockets.start(self->system(), [this] { look(); });
     const bool open = sockets.add(door.fd(), kDoor, ClientSocket::kReading);
@@ -68,6 +81,7 @@ struct ServerState : ClientHost {
   void look() {
     begin_turn();
     read_before = shared->registry->totals().input_bytes;
+    admitted_bytes = 0;
     read_sockets(kTurnBytes);
     end_turn();
   }
@@ -80,8 +94,11 @@ struct ServerState : ClientHost {
 
   /// `most`: bytes of all clients together. False: nobody had anything.
   bool read_sockets(std::size_t most) {
-    const auto events = sockets.look();
-    const auto each = std::span(buffer).first(ClientSocket::part_of(most, events.size()));
+    // Behind others that wait, a pipeline is only stored now, and what is read is the size of its turn.
+    const auto waiting = shared->admission.waiting();
+    const auto events = sockets.look(waiting > 0 ? kLongReads : PollSet::kAtOnce);
+    const auto each = std::span(buffer).first(waiting > 0 ? ClientSocket::part_of(kWaitingBytes, waiting)
+                                                          : ClientSocket::part_of(most, events.size()));
     for (const auto& event : events) {
       if (event.data.u64 == kDoor)
         accept_clients();
@@ -132,12 +149,37 @@ struct ServerState : ClientHost {
   }
 
   void end_turn() {
+    admit();
     submit();
     for (const auto client : gone) clients.erase(client);
     gone.clear();
     // A turn of the sockets is none of the actor's own: it cannot quit there.
     if (stopping && clients.empty())
       self->send(self, caf::close_atom_v);
+  }
+
+  void admit() {
+    auto& admission = shared->admission;
+    while (admitted_bytes < kTurnBytes) {
+      const auto next = admission.next(turn_ms);
+      if (!next)
+        break;
+      with_client(next->client,
+                  [&](ClientSocket& c) { admitted_bytes += c.connection().take_turn(next->verdict); });
+    }
+    if (admission.waiting() == 0)
+      return;
+    // Also without a delay it comes by the clock's thread, so the IO loop looks at other sockets first.
+    const bool at_once = admitted_bytes >= kTurnBytes;
+    if (!std::exchange(at_once ? going_on : check_scheduled, true))
+      self->delayed_send(self, at_once ? 0ms : kQueueCheck, CheckQueue{at_once});
+  }
+
+  void check_queue(const CheckQueue& m) {
+    begin_turn();
+    (m.at_once ? going_on : check_scheduled) = false;
+    admitted_bytes = 0;
+    end_turn();
   }
 
   void submit() {
@@ -242,8 +284,11 @@ struct ServerState : ClientHost {
   std::vector<std::uint64_t> gone;                                           // go at the end of the turn
   std::vector<std::uint64_t> to_pump;
   std::uint64_t turn_ms = 0;
-  std::uint64_t read_before = 0;  // bytes of all clients, before the last look
-  bool follows_up = false;        // the replica waits for the next Submit
+  std::uint64_t read_before = 0;     // bytes of all clients, before the last look
+  std::uint64_t admitted_bytes = 0;  // taken from the queue since the IO loop looked at other sockets
+  bool check_scheduled = false;      // a CheckQueue is on its way
+  bool going_on = false;             // one with `at_once` is
+  bool follows_up = false;           // the replica waits for the next Submit
   bool stopping = false;
   std::vector<char> buffer = std::vector<char>(ClientSocket::kMostBytes);  // of whoever is read
 };
@@ -257,6 +302,7 @@ ServerImpl::behavior_type redis_server(ServerState::Self self, std::shared_ptr<R
       [state](Answers& m) { state->answered(m); },
       [state](const GiveUpClient& m) { state->give_up(m.client); },
       [state](caf::open_atom) { state->open_again(); },
+      [state](const CheckQueue& m) { state->check_queue(m); },
       [self](caf::close_atom) { self->quit(); },
   };
 }

@@ -12,6 +12,7 @@
 #include <string>
 #include <tl/expected.hpp>
 
+#include "actors/admission.hpp"
 #include "actors/interfaces.hpp"
 #include "messages/resp_parser.hpp"
 #include "messages/stage_times.hpp"
@@ -30,6 +31,8 @@ struct RedisOptions {
   std::uint32_t max_in_flight = 1024;
   /// Bytes of replies that a client has not taken; then it is not read.
   std::uint64_t max_unsent_bytes = 1u << 20;
+  /// Of all connections together; then they take turns.
+  Admission::Limits admission{.weight = 8u << 20};
   RespLimits limits;
   /// At an orderly stop, how long answers that are on their way may take.
   std::chrono::milliseconds drain_limit{1000};

@@ -1,12 +1,14 @@
 """Throughput against the number of connections, and past the point where the machine is full: three nodes, one kiwi-load.
 
-    growth.py [--rounds N] [--seconds S] [--clients LIST] [--what set|get] [--pipeline P] [--value-bytes N]
+    growth.py [--rounds N] [--seconds S] [--warm-up S] [--clients LIST] [--what set|get] [--pipeline P] [--value-bytes N] [--bystanders]
 
 The numbers of connections come in turns, up and down. Prints the medians of the rounds: rate, P50, P99, refusals, and the rate as
-a share of the best one at fewer connections. Beyond the best rate, less than 0.9 of it is a fall.
+a share of the best one at fewer connections. Beyond the best rate, less than 0.9 of it is a fall. With --bystanders other
+clients send 20 single commands a second meanwhile, and their latency is printed, too.
 """
 import argparse
 import json
+import math
 import os
 import statistics
 import subprocess
@@ -19,25 +21,46 @@ import measure  # noqa: E402
 from servers import Kiwi  # noqa: E402
 
 
+def start_load(port, options, seed, *flags):
+    flags += ("--port", port, "--what", options.what, "--value-bytes", options.value_bytes, "--seconds", options.seconds,
+              "--warm-up", options.warm_up, "--seed", seed)
+    return subprocess.Popen([os.path.join(ROOT, "build", "bench", "kiwi-load"), *map(str, flags)],
+                            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
+
+
+def result_of(load, options):
+    try:
+        out, _ = load.communicate(timeout=options.warm_up + options.seconds + 120)
+    finally:
+        load.kill()
+    if load.returncode != 0:
+        raise SystemExit(f"growth.py: exit code {load.returncode} of {' '.join(load.args)}")
+    return json.loads(out)
+
+
 def one_run(port, clients, options, seed):
-    done = subprocess.run(
-        [os.path.join(ROOT, "build", "bench", "kiwi-load"), "--port", str(port), "--what", options.what, "--clients", str(clients),
-         "--pipeline", str(options.pipeline), "--value-bytes", str(options.value_bytes), "--seconds", str(options.seconds),
-         "--warm-up", "1", "--seed", str(seed)],
-        stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, timeout=options.seconds + 120, check=False)
-    if done.returncode != 0:
-        raise SystemExit(f"growth.py: kiwi-load ended with {done.returncode} at {clients} connections")
-    return json.loads(done.stdout)
+    bystanders = start_load(port, options, seed, "--clients", 100, "--pipeline", 1, "--rate", 20) if options.bystanders else None
+    run = result_of(start_load(port, options, seed, "--clients", clients, "--pipeline", options.pipeline), options)
+    if bystanders:
+        run["bystanders_us"] = result_of(bystanders, options)["latency_us"]
+    return run
+
+
+def percentiles(runs, of):
+    """Two cells of the table. Who had no answer at all has waited without end."""
+    return " | ".join(f"{statistics.median(run[of][name] if run[of] else math.inf for run in runs):,.0f}" for name in ("p50", "p99"))
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=3.0)
+    parser.add_argument("--warm-up", type=float, default=1.0, help="seconds; two million commands take two to be sent")
     parser.add_argument("--clients", default="1,2,5,10,20,50,100,200,500,1000,2000")
     parser.add_argument("--what", default="set", choices=("set", "get"))
     parser.add_argument("--pipeline", type=int, default=1)
     parser.add_argument("--value-bytes", type=int, default=100)
+    parser.add_argument("--bystanders", action="store_true")
     options = parser.parse_args()
     counts = [int(text) for text in options.clients.split(",")]
     seen = {count: [] for count in counts}
@@ -48,13 +71,15 @@ def main():
             for count in counts if number % 2 == 0 else reversed(counts):
                 seen[count].append(one_run(port, count, options, number + 1))
             print(f"round {number + 1} of {options.rounds}", file=sys.stderr, flush=True)
-    print("| connections | operations/s | P50 us | P99 us | refused | share of the best before |\n|---|---|---|---|---|---|")
+    titles = ["connections", "operations/s", "P50 us", "P99 us", "refused", "share of the best before"]
+    titles += ["bystanders' P50 us", "P99 us"] if options.bystanders else []
+    print(f"| {' | '.join(titles)} |\n{'|---' * len(titles)}|")
     best = 0.0
-    for count in counts:
-        rate = statistics.median(run["rate"] for run in seen[count])
-        p50, p99 = (statistics.median(run["latency_us"][name] for run in seen[count]) for name in ("p50", "p99"))
-        refused = sum(sum(run["errors"].values()) for run in seen[count])
-        print(f"| {count} | {rate:,.0f} | {p50:,.0f} | {p99:,.0f} | {refused} | {rate / best if best else 1:.2f} |")
+    for count, runs in seen.items():
+        rate = statistics.median(run["rate"] for run in runs)
+        refused = sum(sum(run["errors"].values()) for run in runs)
+        print(f"| {count} | {rate:,.0f} | {percentiles(runs, 'latency_us')} | {refused} | {rate / best if best else 1:.2f} |"
+              + (f" {percentiles(runs, 'bystanders_us')} |" if options.bystanders else ""))
         best = max(best, rate)
 
 

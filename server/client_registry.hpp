@@ -45,9 +45,11 @@ struct ServerTotals {
   /// Session::handle counts the errors that it answers itself; (c) all others, those of the state machine
   /// too.
   std::uint64_t error_replies = 0;
-  std::uint64_t input_bytes = 0;      // (c)
-  std::uint64_t output_bytes = 0;     // (c)
-  std::uint64_t protocol_errors = 0;  // (c) connections closed for what they sent
+  std::uint64_t input_bytes = 0;         // (c)
+  std::uint64_t output_bytes = 0;        // (c)
+  std::uint64_t protocol_errors = 0;     // (c) connections closed for what they sent
+  std::uint64_t admission_waits = 0;     // (c) times that a connection had to wait for its turn
+  std::uint64_t admission_refusals = 0;  // (c) commands whose turn did not come in time
 };
 
 class ClientRegistry {

@@ -86,6 +86,8 @@ void info_stats(const InfoSources& from, InfoText& out) {
   out.add("total_net_input_bytes", totals.input_bytes);
   out.add("total_net_output_bytes", totals.output_bytes);
   out.add("rejected_connections", totals.rejected_connections);
+  out.add("admission_waits", totals.admission_waits);
+  out.add("admission_refusals", totals.admission_refusals);
   out.add("total_error_replies", totals.error_replies);
   out.add("protocol_errors", totals.protocol_errors);
   if (!from.status.with_stats)

@@ -45,6 +45,7 @@ TESTS = [
     Test("failover_time", 120),
     Test("kill9_chaos", 300, in_quick=False),
     Test("bad_clients", 300, in_quick=False),
+    Test("overload", 300, in_quick=False),
     Test("bad_peers", 180, in_quick=False),
     Test("bad_disk", 600, in_quick=False, lane="waits"),
     Test("catch_up", 240),

@@ -11,6 +11,7 @@ kiwi_test(actor_test
     raft_world.cpp
     adaptor_test.cpp
     adaptor_threads_test.cpp
+    admission_test.cpp
     by_token_test.cpp
     byte_queue_test.cpp
     client_connection_test.cpp

@@ -100,5 +100,78 @@ TEST_F(ClientConnectionTest, QuitEndsBehindWhatWasAnsweredAndTakesNothingMore) {
   EXPECT_TRUE(transport.ended);
 }
 
+TEST_F(ClientConnectionTest, RepliesThatASlowSocketLeavesBehindStayItsOwn) {
+  const std::string large(300'000, 'x');
+  transport.takes = false;
+  connection.received("*2\r\n$4\r\nECHO\r\n$300000\r\n" + large + "\r\n");
+  FakeTransport quick{shared};
+  ClientConnection other{quick, shared, {}};
+  other.received("ECHO e\r\n");
+  EXPECT_EQ(quick.written, "$1\r\ne\r\n");
+  transport.takes = true;
+  connection.transferred(transport.written.size());
+  EXPECT_TRUE(transport.written == "$300000\r\n" + large + "\r\n");
+}
+
+/// Others have taken all room.
+struct ClientAtABusyNode : ClientConnectionTest {
+  ClientAtABusyNode() {
+    admission = Admission({.weight = 1, .wait_ms = 100});
+    admission.charge(1);
+  }
+  void turn_at(std::uint64_t now_ms) { connection.take_turn(admission.next(now_ms).value().verdict); }
+
+  Admission& admission = shared->admission;
+};
+
+TEST_F(ClientAtABusyNode, APipelineWaitsForItsTurnsAndKeepsItsOrder) {
+  connection.received(gets(6));
+  EXPECT_TRUE(transport.submitted.empty());
+  EXPECT_TRUE(connection.full());
+  admission.release(1);
+  turn_at(1);
+  EXPECT_EQ(transport.submitted.size(), 4u);
+  EXPECT_FALSE(admission.open());
+  answer_all(0);
+  answer_all(4);
+  EXPECT_EQ(transport.written, ":0\r\n:1\r\n:2\r\n:3\r\n:4\r\n:5\r\n");
+  EXPECT_TRUE(admission.open());
+}
+
+TEST_F(ClientAtABusyNode, OneShortCommandAloneDoesNotWait) {
+  connection.received("GET a\r\n");
+  EXPECT_EQ(transport.submitted.size(), 1u);
+  connection.received("GET b\r\n");
+  EXPECT_TRUE(connection.waits_for_turn()) << "the second one is not alone";
+}
+
+TEST_F(ClientAtABusyNode, ALongCommandWaitsOnceWhenItIsWhole) {
+  connection.received("*2\r\n$3\r\nGET\r\n$9000\r\n" + std::string(8000, 'k'));
+  EXPECT_FALSE(connection.full());
+  connection.received(std::string(1000, 'k') + "\r\n");
+  EXPECT_TRUE(connection.waits_for_turn());
+}
+
+TEST_F(ClientAtABusyNode, WhatWaitedTooLongIsRefusedAndNotDone) {
+  connection.received("SET a 1\r\nECHO e\r\n" + gets(5));
+  turn_at(101);
+  EXPECT_TRUE(transport.submitted.empty());
+  const std::string no = "-TRYAGAIN this node has too much work in flight; the command was not done\r\n";
+  EXPECT_EQ(transport.written, no + "$1\r\ne\r\n" + no + no + no + no + no);
+  EXPECT_EQ(shared->registry->totals().admission_refusals, 6u);
+  EXPECT_FALSE(connection.full());
+}
+
+TEST_F(ClientAtABusyNode, WhoGoesLeavesNeitherWeightNorAPlaceInTheQueue) {
+  admission.release(1);
+  {
+    ClientConnection going{transport, shared, {}};
+    going.received(gets(2));
+    going.received(gets(2));
+    ASSERT_TRUE(going.waits_for_turn());
+  }
+  EXPECT_TRUE(admission.open());
+}
+
 }  // namespace
 }  // namespace kiwi::test

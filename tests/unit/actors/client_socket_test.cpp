@@ -148,5 +148,18 @@ TEST(ClientSocketShare, IsNeverNothing) {
   EXPECT_EQ(ClientSocket::part_of(0, 0), ClientSocket::kLeastBytes);
 }
 
+TEST_F(ClientSocketTest, WhoWaitsForItsTurnIsNotRead) {
+  shared->admission = Admission({.weight = 0});
+  say("ECHO a\r\nECHO b\r\n");
+  ready(EPOLLIN);
+  say("ECHO c\r\n");
+  ready(EPOLLIN);
+  EXPECT_EQ(host.waits_for & EPOLLIN, 0u) << "it would be ready all the time";
+  socket->connection().take_turn(shared->admission.next(60'000).value().verdict);
+  EXPECT_EQ(hear(), "$1\r\na\r\n$1\r\nb\r\n");
+  ready(EPOLLIN);
+  EXPECT_EQ(hear(), "$1\r\nc\r\n");
+}
+
 }  // namespace
 }  // namespace kiwi::test

@@ -71,8 +71,9 @@ struct RedisServerTest : testing::Test {
     Config() { load<caf::io::middleman>(); }
   };
 
-  void start(std::size_t together, std::uint32_t max_clients = 10) {
+  void start(std::size_t together, std::uint32_t max_clients = 10, Admission::Limits admission = {}) {
     RedisOptions options;
+    options.admission = admission;
     options.replica = system.spawn(echo_replica, held, together);
     options.max_clients = max_clients;
     options.environment = std::make_shared<const ServerEnvironment>();
@@ -180,6 +181,13 @@ TEST_F(RedisServerTest, AnOrderlyStopWaitsForTheAnswersOnTheirWay) {
   caf::anon_send_exit(server.actor, caf::exit_reason::user_shutdown);
   EXPECT_EQ(hear(other, 1), "") << "it owes nothing to this one";
   EXPECT_EQ(hear(waiting, 1), "") << "no answer within the drain limit";
+}
+
+TEST_F(RedisServerTest, WhoWaitsIsRefusedInTimeThoughNothingElseHappens) {
+  start(1, 10, {.weight = 0, .wait_ms = 50});
+  const auto waiting = client();
+  say(waiting, "GET a\r\nGET b\r\n");
+  EXPECT_EQ(hear(waiting, 9), "-TRYAGAIN");
 }
 
 }  // namespace

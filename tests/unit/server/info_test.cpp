@@ -49,6 +49,8 @@ struct FullServer : Server {
                .cpu_user_us = 1'112};
     auto& totals = registry->totals();
     totals.rejected_connections = 1201;
+    totals.admission_waits = 1291;
+    totals.admission_refusals = 1292;
     totals.error_replies = 1202;
     totals.input_bytes = 1203;
     totals.output_bytes = 1204;
@@ -166,6 +168,8 @@ TEST(Info, EveryFigureIsInItsPlace) {
       {"total_net_input_bytes", "1203"},
       {"total_net_output_bytes", "1204"},
       {"rejected_connections", "1201"},
+      {"admission_waits", "1291"},
+      {"admission_refusals", "1292"},
       {"total_error_replies", "1202"},
       {"protocol_errors", "1205"},
       {"expired_keys", "1603"},
