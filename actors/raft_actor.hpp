@@ -178,6 +178,7 @@ struct RaftState {
   void propose_tick();
   enum class QueryKind { linearizable, stale };
   void run_queries(std::vector<StateQuery> queries, QueryKind kind);
+  void ask_machine(StateQueryBatch batch, QueryKind kind);
   /// So many more batches of linearizable reads are with the state machine. True: the next round may begin,
   /// and waits for that.
   bool note_queries(int more);
@@ -248,6 +249,8 @@ struct RaftState {
   bool take_snapshot_traffic(NodeId from, PeerMessage& message);
   caf::result<SnapshotManifest> build_snapshot(BuildSnapshot& m);
   caf::result<SnapshotFigures> snapshot_figures();
+  /// Before each BuildSnapshot; its answer counts `builds_out` down.
+  void build_begins();
 
   // --- raft_status.cpp
   caf::result<StatusPtr> status(const StatusRequest& m);
@@ -278,6 +281,8 @@ struct RaftState {
   std::vector<std::uint64_t> transfers;  // debts to who asked for the one under way
   JoinActor joining;                     // null: it does not ask to join
   std::set<NodeId> snapshot_questions;   // for whom the builder is asked
+  int builds_out = 0;                    // meanwhile the builder answers nothing, perhaps for minutes
+  SnapshotFigures builder_figures;       // as it said them last; they stand in for it
   bool receiving_snapshot = false;       // from the question to the builder until ReceiveEnded
   bool flushing = false;                 // a FlushState is on its way
   std::string installing_id;

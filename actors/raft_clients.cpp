@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "actors/raft_actor.hpp"
@@ -180,11 +181,25 @@ void RaftState::propose_tick() {
 }
 
 void RaftState::run_queries(std::vector<StateQuery> queries, QueryKind kind) {
+  // More go in slices: the first replies are written while the state machine looks up the next.
+  constexpr std::ptrdiff_t kSlice = 1024;
+  if (std::ssize(queries) <= kSlice)
+    return ask_machine({{}, std::move(queries)}, kind);
+  for (auto first = queries.begin(); first != queries.end();) {
+    const auto last = first + std::min(kSlice, queries.end() - first);
+    ask_machine(
+        {{}, {std::make_move_iterator(first), std::make_move_iterator(last)}, first != queries.begin()},
+        kind);
+    first = last;
+  }
+}
+
+void RaftState::ask_machine(StateQueryBatch batch, QueryKind kind) {
   // Stale ones ask for no round: they may come without end and must not hold up those that do.
   const bool counted = kind == QueryKind::linearizable;
   if (counted)
     note_queries(1);
-  self->request(storage, caf::infinite, StateQueryBatch{{}, std::move(queries)})
+  self->request(storage, caf::infinite, std::move(batch))
       .then(
           [this, counted](StateAnswers& m) {
             const bool round_may_begin = note_queries(counted ? -1 : 0);

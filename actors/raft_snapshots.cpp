@@ -30,6 +30,13 @@ bool is_traffic(const PeerMessage& message) {
 
 }  // namespace
 
+void RaftState::build_begins() {
+  ++builds_out;
+  self->request(snapshots, caf::infinite, SnapshotFiguresRequest{})
+      .then([this](SnapshotFigures& figures) { builder_figures = std::move(figures); },
+            [](const caf::error&) {});  // the build hears it, too
+}
+
 void RaftState::snapshot_wanted(const raft::SnapshotWanted& wanted) {
   if (!snapshots) {
     core->no_snapshot(wanted.peer);
@@ -37,9 +44,11 @@ void RaftState::snapshot_wanted(const raft::SnapshotWanted& wanted) {
   }
   if (!snapshot_questions.insert(wanted.peer).second)
     return;  // the first build may take long
+  build_begins();
   self->request(snapshots, caf::infinite, BuildSnapshot{wanted.at_least})
       .then(
           [this, peer = wanted.peer](SnapshotManifest& manifest) {
+            --builds_out;
             snapshot_questions.erase(peer);
             options.log->info("event=snapshot_offered node={} to={} id={} index={} bytes={} files={}",
                               options.id.value, peer.value, manifest.meta.snapshot_id,
@@ -48,6 +57,7 @@ void RaftState::snapshot_wanted(const raft::SnapshotWanted& wanted) {
             schedule_drive();
           },
           [this, peer = wanted.peer](const caf::error& e) {
+            --builds_out;
             snapshot_questions.erase(peer);
             auto error = storage_error_of(e, StorageSubject::snapshot, StorageVerb::write);
             if (is_own_damage(error))
@@ -166,19 +176,25 @@ caf::result<SnapshotManifest> RaftState::build_snapshot(BuildSnapshot& m) {
   if (!m.at_least)
     m.at_least = core->applied();
   auto promise = self->make_response_promise<SnapshotManifest>();
+  build_begins();
   self->request(snapshots, caf::infinite, std::move(m))
-      .then([promise](SnapshotManifest& manifest) mutable { promise.deliver(std::move(manifest)); },
-            [this, promise](const caf::error& e) mutable {
-              promise.deliver(e);
-              if (is_own_damage(storage_error_of(e, StorageSubject::snapshot, StorageVerb::write)))
-                fail(e, StorageSubject::state_machine, StorageVerb::read);
-            });
+      .then(
+          [this, promise](SnapshotManifest& manifest) mutable {
+            --builds_out;
+            promise.deliver(std::move(manifest));
+          },
+          [this, promise](const caf::error& e) mutable {
+            --builds_out;
+            promise.deliver(e);
+            if (is_own_damage(storage_error_of(e, StorageSubject::snapshot, StorageVerb::write)))
+              fail(e, StorageSubject::state_machine, StorageVerb::read);
+          });
   return promise;
 }
 
 caf::result<SnapshotFigures> RaftState::snapshot_figures() {
-  if (!snapshots)
-    return SnapshotFigures{};
+  if (!snapshots || builds_out > 0)
+    return builder_figures;
   return self->delegate(snapshots, SnapshotFiguresRequest{});
 }
 

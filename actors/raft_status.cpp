@@ -64,14 +64,15 @@ caf::result<StatusPtr> RaftState::status(const StatusRequest& m) {
                 .then(
                     [this, debt, status, failed](const StateStats& state) {
                       status->state = state;
-                      if (!snapshots) {
+                      if (!snapshots || builds_out > 0) {
+                        status->snapshots = builder_figures;
                         settle(debt).deliver(StatusPtr{status});
                         return;
                       }
                       self->request(snapshots, caf::infinite, SnapshotFiguresRequest{})
                           .then(
                               [this, debt, status](SnapshotFigures& built) {
-                                status->snapshots = std::move(built);
+                                status->snapshots = builder_figures = std::move(built);
                                 settle(debt).deliver(StatusPtr{status});
                               },
                               failed);

@@ -135,8 +135,9 @@ caf::result<StateAnswers> StateMachineState::query(const StateQueryBatch& batch)
   if (batch.stamp.epoch != epoch)
     return other_epoch(StorageVerb::read);
   StateAnswers answers{batch.stamp, machine->applied_state().applied.index, {}};
-  std::uint64_t bytes = 0;
-  if (auto done = answer(batch.queries, answers, bytes); !done)
+  if (!batch.continues)
+    reply_bytes = 0;
+  if (auto done = answer(batch.queries, answers, reply_bytes); !done)
     return to_caf_error(done.error());
   return answers;
 }

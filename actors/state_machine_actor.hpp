@@ -44,7 +44,8 @@ struct StateMachineState {
   std::uint64_t epoch = 0;
   ScrubPace pace;
   AsideActor aside;
-  bool working = false;  // a tick_atom is on its way
+  std::uint64_t reply_bytes = 0;  // of the last StateQueryBatch, with those that it continued
+  bool working = false;           // a tick_atom is on its way
 };
 
 /// What the machine has to do aside (StateMachine::work_aside) gets an actor of its own; with own_thread on

@@ -99,7 +99,9 @@ struct StateQueryBatch {
   static constexpr const char* name = "StateQueryBatch";
   CallStamp stamp;
   std::vector<StateQuery> queries;
-  auto fields() { return std::tie(stamp, queries); }
+  /// A further slice of the batch before: their replies count together against kMaxReplyBytes.
+  bool continues = false;
+  auto fields() { return std::tie(stamp, queries, continues); }
 };
 
 struct StateAnswer {

@@ -44,7 +44,8 @@ struct Options {
   /// Leader: followers that no majority needs are sent entries only at each Core::send_to_extras(), or once
   /// so many bytes (weight_bytes) wait for them (raft/extra_followers.cpp). 0: everybody at once.
   std::uint64_t extra_backlog_bytes = 0;
-  /// Entries that are durable and applied stay in memory up to this, for lagging followers.
+  /// Entries that are durable and applied stay in memory up to this, for lagging followers. For one that is
+  /// being sent them, up to max_uncommitted_bytes more.
   std::uint64_t max_cached_bytes = 32u << 20;
   /// Reads waiting for confirmation; more are refused.
   std::uint32_t max_pending_reads = 100'000;

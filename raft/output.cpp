@@ -138,11 +138,19 @@ void Core::drop_follower_fetches() {
   std::erase_if(open_fetches_, [](const OpenFetch& f) { return f.purpose == FetchFor::follower; });
 }
 
-/// What is durable and applied stays in memory only as far as the cache reaches. A node whose state machine
-/// is far behind gives up entries before they are applied, and reads them back, so that its memory is bounded
-/// too.
+/// What is durable and applied stays in memory only as far as the cache reaches, or until a follower that is
+/// served from memory has been sent it: a saturated leader reads its log more slowly than it writes it, so
+/// who drops out of the cache for a moment would never come back. A node whose state machine or follower is
+/// far behind gives up entries all the same, and reads them back, so that its memory is bounded too.
 void Core::evict() {
-  log_.evict(std::min(applied_, writes_.durable()), options_.max_cached_bytes);
+  Index done = std::min(applied_, writes_.durable());
+  if (role_ == Role::leader) {
+    for (const Progress& p : progress_)
+      if (p.state() == ProgressState::replicate && log_.cached(p.next()) &&
+          p.active(now_ticks_, options_.election_ticks_max))
+        done = std::min(done, p.next() - 1);
+  }
+  log_.evict(done, options_.max_cached_bytes);
   log_.evict(writes_.durable(), options_.max_cached_bytes + options_.max_uncommitted_bytes);
 }
 

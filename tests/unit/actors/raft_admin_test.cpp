@@ -223,6 +223,39 @@ TEST(RaftStatus, FiguresComeFromBothStorageActors) {
   EXPECT_EQ(question.reply()->state.keys, 17u);
 }
 
+// Seen under full load: INFO had no answer for the six seconds of a build.
+TEST(RaftStatus, DoesNotWaitForASnapshotThatIsBuilt) {
+  auto setup = nodes(1);
+  setup.with_builder = true;
+  RaftWorld w(setup);
+  const auto ask_status = [&] {
+    auto question = w.world.ask<StatusPtr>(w.raft, StatusRequest{true});
+    w.run();
+    w.storage.reply(w.storage.next<LogStatsRequest>(), LogStoreFigures{});
+    w.run();
+    w.storage.reply(w.storage.next<StatsRequest>(), StateStats{});
+    w.run();
+    return question;
+  };
+  const auto builder_says = [&](std::uint64_t builds) {
+    SnapshotFigures figures;
+    figures.builds = builds;
+    w.builder.reply(w.builder.next<SnapshotFiguresRequest>(), figures);
+    w.run();
+  };
+  auto build = w.world.ask<SnapshotManifest>(w.raft, BuildSnapshot{});
+  w.run();
+  builder_says(4);
+  EXPECT_EQ(ask_status().reply()->snapshots.builds, 4u);
+
+  w.builder.reply(w.builder.next<BuildSnapshot>(), SnapshotManifest{});
+  w.run();
+  EXPECT_TRUE(build.succeeded());
+  auto later = ask_status();
+  builder_says(5);
+  EXPECT_EQ(later.reply()->snapshots.builds, 5u);
+}
+
 TEST(RaftStatus, FiguresThatCannotBeHadAreAnError) {
   for (bool log_answers : {false, true}) {
     RaftWorld w(nodes(1));

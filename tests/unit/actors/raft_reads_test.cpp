@@ -277,5 +277,20 @@ TEST(RaftReads, ReadonlyOnTheLeaderDoesNotLetAReadOvertakeItsConnectionsWrite) {
   EXPECT_THAT(w.machine_calls, ElementsAre("apply 2 x", "query after"));
 }
 
+TEST(RaftReads, ManyGoInSlicesAndTheFirstAreAnsweredMeanwhile) {
+  RaftWorld w(nodes(1));
+  w.lead();
+  w.hold_queries = true;
+  w.submit(1, std::vector(2500, w.get("k")));
+  std::vector<bool> continues;
+  for (auto* call : w.storage.calls_of<StateQueryBatch>())
+    continues.push_back(call->as<StateQueryBatch>().continues);
+  EXPECT_THAT(continues, ElementsAre(false, true, true));
+  for (const std::size_t answered : {1024u, 2048u, 2500u}) {
+    w.query_one();
+    EXPECT_EQ(w.kinds(1).size(), answered);
+  }
+}
+
 }  // namespace
 }  // namespace kiwi::test

@@ -40,6 +40,8 @@ RaftWorld::RaftWorld(RaftSetup setup) {
   log = std::move(setup.log);
   start.bindings = std::move(setup.bindings);
   start.storage = storage.as<StorageActor>();
+  if (setup.with_builder)
+    start.snapshots = builder.as<SnapshotBuilderActor>();
   raft = world.watch(spawn_raft(world.system(), std::move(start)));
   run();
 }

@@ -25,8 +25,9 @@ struct RaftSetup {
   raft::Options raft;
   std::vector<PeerBinding> bindings;
   std::uint32_t request_timeout_ms = 5000;
-  raft::Restored restored;  // memberships are filled in
-  std::vector<Entry> log;   // what `restored` speaks of
+  raft::Restored restored;    // memberships are filled in
+  std::vector<Entry> log;     // what `restored` speaks of
+  bool with_builder = false;  // RaftWorld::builder stands for the snapshot builder
 };
 
 inline constexpr std::uint64_t kTickMs = 50;
@@ -46,6 +47,7 @@ class RaftWorld {
 
   ActorWorld world;
   Stub& storage = world.stub();
+  Stub& builder = world.stub();
   ReplicaActor raft;
 
   // --- Storage. Held calls wait in `storage.calls()`.

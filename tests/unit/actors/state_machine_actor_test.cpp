@@ -6,6 +6,7 @@
 
 #include "actor_world.hpp"
 #include "actors/storage_errors.hpp"
+#include "messages/limits.hpp"
 
 namespace kiwi::test {
 namespace {
@@ -53,6 +54,8 @@ class DiaryMachine : public StateMachine {
     diary_->calls.push_back("query " + std::to_string(query.token));
     if (diary_->query_fails)
       return tl::unexpected(disk_error("query"));
+    if (!query.payload.empty())
+      return StateAnswer{query.token, 0, Reply::bulk(query.payload)};
     return StateAnswer{query.token, 0, Reply::of(static_cast<std::int64_t>(diary_->applied.index.value))};
   }
   std::function<void()> work_aside() override {
@@ -124,6 +127,19 @@ TEST_F(StateMachineActorTest, ApplyAndQueryComeInTheOrderTheyWereSent) {
   EXPECT_EQ(q1.reply().answers[1].token, 12u);
   EXPECT_EQ(a2.reply().applied.index, Index(3));
   EXPECT_EQ(q2.reply().answers[0].reply, Reply::of(3));
+}
+
+TEST_F(StateMachineActorTest, SlicesOfOneBatchShareTheLimitOfReplies) {
+  const Bytes large(std::string(kMaxReplyBytes / 8, 'x'));
+  const auto last_is_refused = [&](bool continues) {
+    auto question = world.ask<StateAnswers>(
+        actor, StateQueryBatch{{kEpoch, ++sequence}, std::vector(6, StateQuery{1, 0, large}), continues});
+    world.run();
+    return question.reply().answers.back().overloaded;
+  };
+  EXPECT_FALSE(last_is_refused(false));
+  EXPECT_TRUE(last_is_refused(true));
+  EXPECT_FALSE(last_is_refused(false));
 }
 
 TEST_F(StateMachineActorTest, ReadsThatComeWithEntriesAreAnsweredBetweenThem) {

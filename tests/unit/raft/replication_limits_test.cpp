@@ -69,5 +69,58 @@ TEST(ReplicationLimits, MemoryIsBoundedByTheCache) {
   EXPECT_EQ(n.applied.size(), 101u);
 }
 
+/// Node 2 acknowledges everything; node 3 hesitates, with its window full.
+struct FollowerHesitates : testing::Test {
+  static Options small() {
+    Options o = Lone::options(1);
+    o.max_cached_bytes = 1000;
+    o.max_uncommitted_bytes = 10'000;
+    o.max_inflight_appends = 1;
+    return o;
+  }
+  FollowerHesitates() {
+    n.win(2);
+    n.sync();
+    n.ack(2, 1);
+    n.ack(3, 1);
+  }
+  void write(int count) {
+    for (int i = 0; i < count; ++i) {
+      const auto index = n.core.propose(EntryKind::command, Bytes::copy_of("x")).value();
+      n.take();
+      n.sync();
+      n.ack(2, index.value);
+      n.core.applied(index);
+      n.take();
+    }
+  }
+
+  Lone n{small(), restored({}, {}, voters(3))};
+};
+
+// Seen under full load: once it was served from the disk it fell further behind, until it needed a snapshot.
+TEST_F(FollowerHesitates, ItGoesOnFromMemory) {
+  write(100);
+  n.ack(3, 2);
+  EXPECT_TRUE(n.fetches.empty());
+  EXPECT_EQ(n.got<AppendRequest>(3).back().entries.back().id, n.core.last_log_id());
+  EXPECT_LE(n.core.log_bytes_in_memory(), 1000u) << "what was sent is let go";
+}
+
+TEST_F(FollowerHesitates, WhatIsKeptForItIsBounded) {
+  for (int i = 0; i < 300; ++i) {
+    write(1);
+    ASSERT_LE(n.core.log_bytes_in_memory(), 11'000u);
+  }
+  EXPECT_LE(n.core.log_bytes_in_memory(), 1000u) << "it is served from the disk now";
+}
+
+TEST_F(FollowerHesitates, NothingIsKeptOnceItIsUnreachable) {
+  write(100);
+  n.core.unreachable(NodeId(3));
+  n.take();
+  EXPECT_LE(n.core.log_bytes_in_memory(), 1000u);
+}
+
 }  // namespace
 }  // namespace kiwi::raft
