@@ -18,6 +18,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(HERE)
 sys.path[:0] = [os.path.join(HERE, "grid"), os.path.join(ROOT, "tests", "integration")]
 import measure  # noqa: E402
+from kiwi.check import eventually  # noqa: E402
 from servers import Kiwi  # noqa: E402
 
 
@@ -70,6 +71,9 @@ def main():
         for number in range(options.rounds):
             for count in counts if number % 2 == 0 else reversed(counts):
                 seen[count].append(one_run(port, count, options, number + 1))
+                # What clients sent before they closed is still done: that must not fall into the next run.
+                eventually(60.0, "the clients are gone",
+                           lambda: server.cluster.node_at(port).info("clients")["connected_clients"] == "1")
             print(f"round {number + 1} of {options.rounds}", file=sys.stderr, flush=True)
     titles = ["connections", "operations/s", "P50 us", "P99 us", "refused", "share of the best before"]
     titles += ["bystanders' P50 us", "P99 us"] if options.bystanders else []
