@@ -61,6 +61,11 @@ void define(CLI::App& app, NodeOptions& o, Raw& raw) {
       ->check(CLI::Range(1u, 1'000'000u))
       ->type_name("N")
       ->capture_default_str();
+  add_size(app, "--max-in-flight", o.max_in_flight_bytes, 64u << 10,
+           "With so many bytes of commands unanswered, connections take turns; less shortens the wait of "
+           "single commands beside deep pipelines",
+           16u << 20)
+      ->default_str("8MiB");
   app.add_option("--election-timeout-ms", o.election_timeout_ms,
                  "A follower that hears no leader for this long, up to twice this long, stands for election")
       ->check(CLI::Range(50u, 60'000u))
@@ -76,15 +81,16 @@ void define(CLI::App& app, NodeOptions& o, Raw& raw) {
       ->type_name("MS")
       ->capture_default_str();
   app.add_option("--request-timeout-ms", o.request_timeout_ms,
-                 "A client that waits longer is told that the outcome is unknown")
+                 "A command that waits longer for its turn is refused; of one that waits longer for the "
+                 "cluster the outcome is unknown")
       ->check(CLI::Range(100u, 600'000u))
       ->type_name("MS")
       ->capture_default_str();
   app.add_option(
          "--read-mode", o.read_mode,
          "How a linearizable read makes sure who leads: quorum, a round to a majority; or lease, by the "
-         "clock, with no round. The same on every node, and with it the election time-out and the "
-         "heartbeat; docs/reads.md says what lease rests on")
+         "clock, with no round. A leader has a lease only from voters in this mode whose election "
+         "time-out is not shorter; docs/reads.md says what lease rests on")
       ->check(CLI::IsMember({"quorum", "lease"}))
       ->type_name("MODE")
       ->capture_default_str();

@@ -24,6 +24,7 @@ struct NodeOptions {
   std::string bind;    // empty: the host of the address
   std::string log_level = "info";
   std::uint32_t max_clients = 10'000;
+  std::uint64_t max_in_flight_bytes = 8u << 20;  // docs/overload.md
   std::uint32_t tick_ms = 50;
   std::uint32_t election_timeout_ms = 500;  // drawn from this to twice this
   std::uint32_t heartbeat_ms = 100;

@@ -210,6 +210,7 @@ int run_node(const NodeOptions& o, const NodeSeams& seams) {
   if (seams.replica)
     seams.replica(start.replica);
   start.epoch = random_number();
+  start.redis.admission.weight = o.max_in_flight_bytes;
   start.redis.max_clients = clients_that_fit(o.max_clients, *log);
   start.redis.environment = make_environment(o, opened->identity);
   start.redis.process = make_process_probe();

@@ -55,8 +55,21 @@ def a_stalled_leader_refuses(_):
         expect_equal(cluster.wait_leader().call("EXISTS", *refused), 0, "refused writes that were done")
 
 
+def the_bound_is_the_operators(_):
+    """Half a megabyte of commands at once."""
+    for flags, waits in (((), False), (("--max-in-flight", "64KiB"), True)):
+        with Cluster(1, extra=flags) as cluster, crowd(cluster.nodes[0]) as clients:
+            node = cluster.nodes[0]
+            node.pause()
+            for client in clients:
+                client.send_raw(resp.encode("SET", "k", "v") * 5)
+            node.resume()
+            expect_equal({client.read_reply() for client in clients for _ in range(5)}, {"OK"}, "replies")
+            expect_equal(int(node.info("stats")["admission_waits"]) > 0, waits, f"somebody waited with {flags}")
+
+
 def main(options):
-    run_cases(options, [pipelines_take_turns, a_stalled_leader_refuses])
+    run_cases(options, [pipelines_take_turns, a_stalled_leader_refuses, the_bound_is_the_operators])
 
 
 if __name__ == "__main__":
