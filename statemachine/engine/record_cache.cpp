@@ -28,7 +28,7 @@ std::uint64_t RecordCache::bytes() const {
 }
 
 std::uint64_t RecordCache::Shard::content_bytes(const Line& line) {
-  constexpr std::uint64_t kAllocationBytes = 32;  // malloc's and the reference count's share
+  constexpr std::uint64_t kAllocationBytes = 64;  // malloc's and the reference count's share
   return kAllocationBytes + line.key.size() + line.record.payload.size();
 }
 
