@@ -11,14 +11,14 @@
 namespace kiwi {
 
 /// Kinds up to `digest`; memberships as version 1 codes them (messages/codec.hpp).
-inline constexpr std::uint32_t kFirstFormats = 1;
+inline constexpr std::uint16_t kFirstFormats = 1;
 /// Memberships that change: version 2.
-inline constexpr std::uint32_t kMembershipFormats = 2;
+inline constexpr std::uint16_t kMembershipFormats = 2;
 /// The newest that this program knows.
-inline constexpr std::uint32_t kKnownFormats = kMembershipFormats;
+inline constexpr std::uint16_t kKnownFormats = kMembershipFormats;
 
 /// The least that a node must know to read an entry of this kind that is proposed now.
-constexpr std::uint32_t format_of(EntryKind kind) {
+constexpr std::uint16_t format_of(EntryKind kind) {
   return kind == EntryKind::membership ? kMembershipFormats : kFirstFormats;
 }
 

@@ -154,7 +154,7 @@ class Core {
   /// Whom a connection is needed to: the members, and on a leader those that are told of their removal.
   std::vector<Member> peers() const;
   /// Leader: every member has said that it knows these formats (messages/known_formats.hpp).
-  bool everyone_knows(std::uint32_t formats) const;
+  bool everyone_knows(std::uint16_t formats) const;
   Role role() const;
   Term term() const;
   /// 0: not known.
@@ -266,6 +266,8 @@ class Core {
 
   // raft/lease.cpp: reads without a round
   std::uint64_t promise_us() const;
+  std::uint16_t stated_promise_ms() const;
+  void renew_lease();
   void promise();
   bool promised() const;
   std::uint64_t lease_clock_us() const;

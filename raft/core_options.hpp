@@ -50,7 +50,7 @@ struct Options {
   /// Reads waiting for confirmation; more are refused.
   std::uint32_t max_pending_reads = 100'000;
   /// The leader serves reads without a round while its lease holds, and every node keeps the promise that
-  /// leases rest on (docs/reads.md). All nodes of a cluster must have the same.
+  /// leases rest on (docs/reads.md).
   bool lease = false;
   /// Real length of a tick, microseconds; used with `lease` only.
   std::uint64_t tick_us = 50'000;
@@ -63,7 +63,7 @@ struct Options {
   /// receiving when that came forward within it.
   std::uint32_t live_ticks = 200;
   /// What this node announces (messages/known_formats.hpp). Lower in tests: a program that knows less.
-  std::uint32_t formats = kKnownFormats;
+  std::uint16_t formats = kKnownFormats;
 };
 
 /// What the log store and the state machine found at start.

@@ -45,7 +45,7 @@ struct FollowerStatus {
   bool recently_active = false;
   bool voter = false;
   bool leaving = false;                 // not a member any more; it is told so
-  std::uint32_t formats = 0;            // as it says; 0: it has not
+  std::uint16_t formats = 0;            // as it says; 0: it has not
   std::uint64_t snapshot_bytes = 0;     // of the snapshot on offer
   std::uint64_t snapshot_received = 0;  // of them, as it says
   DiskRoom room = DiskRoom::enough;     // as it says

@@ -185,6 +185,10 @@ void Core::handle(NodeId from, const HeartbeatResponse& m) {
   Progress* p = response_from(from, m.term, m.round, m.clock_ms);
   if (p == nullptr)
     return;
+  if (m.promise_ms >= stated_promise_ms()) {
+    p->promise_round(m.round);
+    renew_lease();
+  }
   p->resume();
   // An answer to a leader of an earlier term, come late, says nothing of the follower.
   if (m.formats != 0) {

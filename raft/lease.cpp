@@ -2,10 +2,12 @@
 // docs/reads.md.
 
 #include <algorithm>
+#include <limits>
 
 #include "messages/assert.hpp"
 #include "messages/fault_points.hpp"
 #include "raft/core.hpp"
+#include "raft/quorum.hpp"
 
 namespace kiwi::raft {
 
@@ -22,6 +24,12 @@ void Core::set_clock(std::uint64_t unix_ms, std::uint64_t steady_us) {
 
 std::uint64_t Core::promise_us() const { return options_.election_ticks_min * options_.tick_us; }
 
+/// What this node tells its leader, and what it wants to be told when it leads. Never more than it keeps.
+std::uint16_t Core::stated_promise_ms() const {
+  constexpr std::uint64_t kMost = std::numeric_limits<std::uint16_t>::max();
+  return options_.lease ? static_cast<std::uint16_t>(std::min(promise_us() / 1000, kMost)) : 0;
+}
+
 /// The follower's side: a leader was heard. Counted from here on, so later than the leader sent it.
 void Core::promise() {
   if (options_.lease)
@@ -35,6 +43,20 @@ bool Core::promised() const {
 
 std::uint64_t Core::lease_clock_us() const {
   return KIWI_MUTANT(lease_by_wall_clock) ? clocks_.own() * 1000 : steady_us_;
+}
+
+/// By what voters have stated, not by what they would promise if they had this node's options.
+void Core::renew_lease() {
+  if (!options_.lease)
+    return;
+  const std::uint64_t round = quorum_value(membership(), [&](NodeId id) -> std::uint64_t {
+    if (id == options_.id)
+      return reads_.round();
+    const Progress* p = progress_of(id);
+    return p == nullptr ? 0 : p->promised_round();
+  });
+  lease_.round_answered(round, lease_clock_us(), stated_promise_ms() * std::uint64_t{1000});
+  confirm_by_lease();
 }
 
 /// A leader that is no voter any more has none: a sole voter that is left stands without asking anybody.

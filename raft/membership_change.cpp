@@ -272,7 +272,7 @@ bool Core::asked_as_voter() const { return now_ticks_ < asked_as_voter_until_tic
 
 // --- Reading the state
 
-bool Core::everyone_knows(std::uint32_t formats) const {
+bool Core::everyone_knows(std::uint16_t formats) const {
   if (role_ != Role::leader || options_.formats < formats)
     return false;
   return std::all_of(membership().members.begin(), membership().members.end(), [&](const Member& m) {

@@ -18,6 +18,8 @@ const char* to_string(ProgressState state) {
   return "?";
 }
 
+void Progress::promise_round(std::uint64_t round) { promised_round_ = std::max(promised_round_, round); }
+
 void Progress::ack_round(std::uint64_t round) { acked_round_ = std::max(acked_round_, round); }
 
 void Progress::clear_inflight() {

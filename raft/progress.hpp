@@ -79,13 +79,16 @@ class Progress {
   /// Leadership-confirmation round (thesis 6.4) that this node has answered.
   std::uint64_t acked_round() const { return acked_round_; }
   void ack_round(std::uint64_t round);
+  /// The latest round that it answered with a promise on which this leader's lease can rest.
+  std::uint64_t promised_round() const { return promised_round_; }
+  void promise_round(std::uint64_t round);
   /// The latest round that it was sent.
   std::uint64_t asked_round() const { return asked_round_; }
   void ask_round(std::uint64_t round) { asked_round_ = round; }
 
   /// What it knows (messages/known_formats.hpp); 0: it has not said.
-  std::uint32_t formats() const { return formats_; }
-  void set_formats(std::uint32_t formats) { formats_ = formats; }
+  std::uint16_t formats() const { return formats_; }
+  void set_formats(std::uint16_t formats) { formats_ = formats; }
 
   // --- sending
   /// Probe state: may the next probe leave?
@@ -186,6 +189,7 @@ class Progress {
   std::uint64_t heard_ticks_ = 0;
   std::uint64_t sent_ticks_ = 0;
   std::uint64_t acked_round_ = 0;
+  std::uint64_t promised_round_ = 0;
   std::uint64_t asked_round_ = 0;
   Index sent_commit_;
   std::shared_ptr<const SnapshotManifest> offered_;  // in snapshot state only
@@ -201,7 +205,7 @@ class Progress {
   bool extra_ = false;
   std::int64_t allowance_ = 0;
   std::uint64_t rose_ = 0;
-  std::uint32_t formats_ = 0;
+  std::uint16_t formats_ = 0;
   DiskRoom room_ = DiskRoom::enough;
 };
 

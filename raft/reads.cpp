@@ -68,10 +68,7 @@ void Core::check_rounds() {
     return p == nullptr ? 0 : p->acked_round();
   });
   reads_.confirm_round(answered);
-  if (options_.lease) {
-    lease_.round_answered(answered, lease_clock_us(), promise_us());
-    confirm_by_lease();
-  }
+  renew_lease();
 }
 
 void Core::emit_reads(Index handed_before) {

@@ -165,6 +165,7 @@ void Core::release_held() {
     answer.clock_ms = clocks_.own();
     answer.wants_snapshot = needs_snapshot() && !installing_;
     answer.formats = options_.formats;
+    answer.promise_ms = stated_promise_ms();
     answer.room = room_;
     send(leader_of_term_, answer);
     held_heartbeat_round_.reset();

@@ -89,6 +89,23 @@ def reads_by_lease_need_no_round(_):
         expect_equal(leader.call("CONFIG", "GET", "read-mode"), [b"read-mode", b"lease"], "CONFIG GET")
 
 
+def no_lease_without_promises(_):
+    """The leader's lease would last 17 s. The others promise nothing, or 0.5 s, and elect another within it."""
+    for others in ("quorum", "lease"):
+        with Cluster(3, ("--read-mode", others), start=False, links=True) as cluster:
+            old = cluster.nodes[0]
+            old.extra += ["--read-mode", "lease", "--election-timeout-ms", "20000", "--request-timeout-ms", "1000"]
+            cluster.start()
+            eventually(20.0, "node 1 leads", lambda: cluster.wait_leader().call("RAFT.TRANSFER_LEADER", old.id)
+                       and old.call("SET", "k", "old") == "OK" and old.call("GET", "k") == b"old")
+            old.link.cut()
+            old.pause()
+            expect_equal(cluster.wait_leader(among=cluster.nodes[1:]).call("SET", "k", "new"), "OK", "SET")
+            old.resume()
+            reply = old.call("GET", "k", timeout=15.0)
+            expect(isinstance(reply, resp.Error), f"beside nodes in mode {others} the old leader read {reply!r}")
+
+
 def first_start_without_majority(_):
     """One of three alone: no leader, so CLUSTERDOWN or LOADING; all three: a leader."""
     with Cluster(3, start=False) as cluster:
@@ -108,7 +125,7 @@ def first_start_without_majority(_):
 
 def main(options):
     run_cases(options, [majority_lost, old_leader_wakes, old_leader_with_a_lease_wakes, reads_by_lease_need_no_round,
-                        first_start_without_majority])
+                        no_lease_without_promises, first_start_without_majority])
 
 
 if __name__ == "__main__":

@@ -39,6 +39,15 @@ TEST(CodecFormat, FrameIsLengthChecksumsVersionNumberFields) {
   EXPECT_EQ(hex(std::string_view(encode_frame(sample_hello())).substr(16, 6)), "01 00 06 00 00 00");
 }
 
+TEST(CodecFormat, APromiseLiesWhereOlderProgramsHaveTheUpperHalfOfTheirFormats) {
+  HeartbeatResponse answer;
+  answer.formats = 2;
+  answer.promise_ms = 500;
+  const std::string frame = encode_frame(PeerMessage(answer));
+  EXPECT_EQ(hex(std::string_view(frame).substr(0, 4)), "20 00 00 00");
+  EXPECT_EQ(hex(std::string_view(frame).substr(frame.size() - 4)), "02 00 f4 01");
+}
+
 TEST(CodecFormat, VoteIsVersionedAndChecksummed) {
   const std::string bytes = encode_vote({Term(3), NodeId(2)});
   EXPECT_EQ(hex(std::string_view(bytes).substr(0, 17)), "01 03 00 00 00 00 00 00 00 02 00 00 00 00 00 00 00");

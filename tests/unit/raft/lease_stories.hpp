@@ -40,6 +40,10 @@ struct Timed : Lone {
       tick();
     }
   }
+  /// The answer to a heartbeat; by default of a voter with the same options.
+  void beat(std::uint64_t from, std::uint64_t round, std::uint16_t promise_ms = kPromiseMs) {
+    Lone::beat(from, round, promise_ms);
+  }
   /// A read that comes now; true: served without asking anybody.
   bool serves_at_once() {
     const std::size_t before = reads.size();

@@ -35,6 +35,61 @@ TEST(Lease, HeartbeatsThatAreAnsweredRenewIt) {
   EXPECT_EQ(n.core.counters().read_rounds, 0u);
 }
 
+TEST(Lease, AVoterThatPromisesLessConfirmsReadsButGivesNone) {
+  for (const std::uint16_t promise_ms : {std::uint16_t{0}, std::uint16_t{kPromiseMs - 1}}) {
+    Timed n = leader();
+    n.pass(kPromiseMs);
+    ASSERT_FALSE(n.serves_at_once());
+    n.beat(2, n.round(), promise_ms);
+    EXPECT_EQ(n.reads.size(), 1u);
+    EXPECT_FALSE(n.core.lease_holds()) << promise_ms;
+    n.beat(3, n.round());
+    EXPECT_TRUE(n.core.lease_holds()) << "a majority that promises is enough";
+  }
+}
+
+TEST(Lease, ALongerPromiseDoesNotMakeItLonger) {
+  Timed n = leader();
+  n.live(2);
+  n.beat(2, n.round(), 4 * kPromiseMs);
+  n.pass(kLeaseMs - 1);
+  EXPECT_TRUE(n.core.lease_holds());
+  n.pass(2);
+  EXPECT_FALSE(n.core.lease_holds());
+}
+
+TEST(Lease, TheAnswerToAnAppendDoesNotRenewIt) {
+  Timed n = leader();
+  n.pass(kPromiseMs);
+  ASSERT_FALSE(n.serves_at_once());
+  AppendResponse level;  // of a node that may have been started with other options since its last promise
+  level.term = n.core.term();
+  level.success = true;
+  level.match = Index(1);
+  level.round = n.round();
+  n.step(2, level);
+  EXPECT_EQ(n.reads.size(), 1u);
+  EXPECT_FALSE(n.core.lease_holds());
+}
+
+TEST(Lease, AVoterNeverStatesMoreThanItPromises) {
+  const auto stated = [](bool lease, std::uint64_t tick_us) {
+    Options o = leased(2);
+    o.lease = lease;
+    o.tick_us = tick_us;
+    Timed n(o, restored({1}, {Term(1), NodeId(0)}, voters(3)));
+    HeartbeatRequest beat;
+    beat.term = Term(1);
+    n.step(1, beat);
+    n.sync();
+    return n.got<HeartbeatResponse>(1).at(0).promise_ms;
+  };
+  EXPECT_EQ(stated(true, 50'000), 500);
+  EXPECT_EQ(stated(true, 50'099), 500);
+  EXPECT_EQ(stated(true, 7'000'000), 65'535);
+  EXPECT_EQ(stated(false, 50'000), 0);
+}
+
 TEST(Lease, ItEndsAnEighthBeforeThePromise) {
   Timed n = leader();
   const std::uint64_t sent_at = n.steady_ms;

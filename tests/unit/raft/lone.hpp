@@ -146,8 +146,9 @@ class Lone {
     for (const auto& a : got<AppendRequest>(from)) m.round = std::max(m.round, a.round);
     step(from, m);
   }
-  void beat(std::uint64_t from, std::uint64_t round) {
+  void beat(std::uint64_t from, std::uint64_t round, std::uint16_t promise_ms = 0) {
     HeartbeatResponse m;
+    m.promise_ms = promise_ms;
     m.term = core.term();
     m.round = round;
     m.formats = kKnownFormats;

@@ -24,7 +24,7 @@ Entry membership_entry(std::uint64_t term, std::uint64_t index, const Membership
   return e;
 }
 
-void answers(Lone& n, std::uint64_t from, std::uint32_t formats = kKnownFormats) {
+void answers(Lone& n, std::uint64_t from, std::uint16_t formats = kKnownFormats) {
   HeartbeatResponse m;
   m.term = n.core.term();
   m.formats = formats;
