@@ -6,7 +6,8 @@
 
     steady.py [--minutes M] [--share S] [--clients N] [--keys N] [--dir DIR] [--only open-loop|full-load] [--output FILE]
 
-The peak is the median of three runs of 5 s in a closed loop with the same connections, before.
+The peak is the median of three runs of 5 s in a closed loop with the same connections, before. Beside the open loop the disk is
+watched (disk_stalls.py), to tell in which seconds it stood still. Nothing is taken out of the percentiles for that.
 """
 import argparse
 import json
@@ -18,6 +19,8 @@ import sys
 import tempfile
 import time
 
+from disk_stalls import DiskWatch
+
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
 from kiwi.bulk import set_many  # noqa: E402
@@ -25,12 +28,13 @@ from kiwi.check import eventually  # noqa: E402
 from kiwi.cluster import Cluster  # noqa: E402
 
 PROGRAM = os.path.join(ROOT, "build", "bench", "kiwi-load")
+WARM_UP_S = 1
 
 
 def load(port, options, seconds, *flags):
     """Starts kiwi-load; result() waits for what it saw."""
     return subprocess.Popen([PROGRAM, "--port", str(port), "--clients", str(options.clients), "--seconds", str(seconds),
-                             *flags], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
+                             "--warm-up", str(WARM_UP_S), *flags], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
 
 
 def result(process):
@@ -76,6 +80,12 @@ def worst_seconds(late):
     return ", ".join(f"{late[second]:,} at {second} s" for second in sorted(worst) if late[second]) or "none"
 
 
+def late_beside(stalls, late):
+    """Late answers of the seconds in which a stall of the disk ended, or in which what it held up was answered, a tenth later."""
+    seconds = {int(end + later) - WARM_UP_S for _, end in stalls for later in (0, 0.1)}
+    return sum(count for second, count in enumerate(late) if second in seconds)
+
+
 def open_loop(options, say):
     seconds = 60 * options.minutes
     with Cluster(3) as cluster:
@@ -83,17 +93,20 @@ def open_loop(options, say):
         set_many(leader.redis_port, (f"old:{number}" for number in range(options.keys)))
         rate = options.share * peak(leader.redis_port, options)
         term, purged = elections(cluster), int(leader.info()["raft_log_purged_index"])
-        # Twice as deep as the rate needs at 100 ms: who falls behind is seen as latency, not as fewer commands.
-        clients = load(leader.redis_port, options, seconds, "--rate", str(rate), "--pipeline", "1000")
-        back_after = away_and_back(cluster, leader, seconds)
-        seen = result(clients)
+        print(f"open loop: {rate:,.0f}/s for {options.minutes:g} min", file=sys.stderr, flush=True)
+        with DiskWatch(cluster.folder) as disk:
+            # Twice as deep as the rate needs at 100 ms: who falls behind is seen as latency, not as fewer commands.
+            clients = load(leader.redis_port, options, seconds, "--rate", str(rate), "--pipeline", "1000")
+            back_after = away_and_back(cluster, leader, seconds)
+            seen = result(clients)
         living = sum(node.running() for node in cluster.nodes)
         latency, late = seen["latency_us"], seen["late_by_second"]
         purged = int(leader.info()["raft_log_purged_index"]) - purged
         say(f"| open loop, {options.minutes:g} min at {rate:,.0f}/s ({options.share:.0%} of the peak), {options.clients} connections | "
             f"P50 {latency['p50'] / 1000:.2f} ms, P99 {latency['p99'] / 1000:.2f} ms, P99.9 {latency['p999'] / 1000:.2f} ms, "
             f"longest {latency['max'] / 1000:.0f} ms, later than 20 ms {sum(late):,} in {sum(n > 0 for n in late)} of the seconds "
-            f"(most: {worst_seconds(late)}; the kill is at {seconds / 6:.0f} s) | "
+            f"(most: {worst_seconds(late)}; the kill is at {seconds / 6:.0f} s); "
+            f"the disk: {disk.summary()}, with {late_beside(disk.stalls, late):,} of the late answers | "
             f"{latency['count']:,} SETs, errors {seen['errors'] or 'none'}, never sent "
             f"{seen['behind']}, unanswered at the end {seen['unanswered']}; "
             f"elections {elections(cluster) - term}; {purged:,} entries purged; {living} nodes at the end; "
