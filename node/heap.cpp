@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <climits>
-#include <cstdint>
 #include <cstdlib>
 #include <string>
 
@@ -22,8 +21,6 @@ constexpr const char* kTunables = "GLIBC_TUNABLES";
 constexpr const char* kSettings =
     "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.trim_threshold=268435456:"
     "glibc.malloc.mmap_max=0:glibc.malloc.arena_max=1:glibc.malloc.tcache_count=1000";
-// A busy node takes 300 MB. Asking malloc what is free stops it for up to 20 ms, so only larger ones ask.
-constexpr std::uint64_t kLargeProcess = 512ull << 20;
 }  // namespace
 
 void prepare_heap(char** arguments) {
@@ -42,9 +39,9 @@ void prepare_heap(char** arguments) {
   ::execv(program, arguments);  // returns when it failed
 }
 
-void return_unused_memory() {
+void return_unused_memory(TrimPace& pace) {
   const auto resident = resident_bytes();
-  if (resident < kLargeProcess)
+  if (!pace.due(resident))
     return;
   const auto heap = ::mallinfo2();
   if (heap.uordblks + heap.hblkhd < resident / 2)

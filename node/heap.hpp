@@ -3,6 +3,8 @@
 // glibc's malloc as a node wants it. What it does by default costs a third of the writes: it hands freed
 // memory back and faults it in again page by page (docs/experiments.md).
 
+#include "node/trim_pace.hpp"
+
 namespace kiwi {
 
 /// Whole heaps at once, in huge pages. glibc takes that from the environment of a program's start only, so
@@ -12,8 +14,7 @@ namespace kiwi {
 void prepare_heap(char** arguments);
 
 /// Memory that is not used any more after a peak, of clients that took no answers say, goes back to the
-/// system when it is more than half of a process of 512 MiB or more. Quick for a smaller one. Callable from
-/// any thread.
-void return_unused_memory();
+/// system when it is more than half of the process. One look of `pace`: quick, unless that says it is due.
+void return_unused_memory(TrimPace& pace);
 
 }  // namespace kiwi

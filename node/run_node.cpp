@@ -230,11 +230,12 @@ int run_node(const NodeOptions& o, const NodeSeams& seams) {
       down.set_value(reason);
       ::kill(::getpid(), SIGUSR1);
     });
+    TrimPace trim_pace;
     for (bool stopping = false;;) {
       constexpr timespec kLookAround{10, 0};
       const int signal = sigtimedwait(&signals, nullptr, &kLookAround);
       if (signal < 0) {
-        return_unused_memory();
+        return_unused_memory(trim_pace);
         continue;
       }
       if (signal == SIGUSR1) {
