@@ -89,8 +89,8 @@ void define(CLI::App& app, NodeOptions& o, Raw& raw) {
   app.add_option(
          "--read-mode", o.read_mode,
          "How a linearizable read makes sure who leads: quorum, a round to a majority; or lease, by the "
-         "clock, with no round. A leader has a lease only from voters in this mode whose election "
-         "time-out is not shorter; docs/reads.md says what lease rests on")
+         "clock, with no round. Give all nodes the same mode, election time-out and heartbeat, or a leader "
+         "may get no lease; docs/reads.md says what lease rests on")
       ->check(CLI::IsMember({"quorum", "lease"}))
       ->type_name("MODE")
       ->capture_default_str();

@@ -194,6 +194,7 @@ void Core::append_entry(Entry entry) {
 
 void Core::membership_changed() {
   if (role_ == Role::leader) {
+    lease_.end();
     note_leaving();
     rebuild_progress();
     weigh_room();

@@ -30,6 +30,9 @@ class LeaderLease {
  public:
   /// A term begins: there is no lease before a round of this term is answered (R14).
   void begin() { *this = LeaderLease(); }
+  /// The membership changes: there is none until the next round is answered. A majority of the new voters may
+  /// hold nobody who promised so far.
+  void end() { until_us_ = 0; }
   /// Rounds are numbered upwards within a term.
   void round_begins(std::uint64_t round, std::uint64_t now_us);
   /// A majority of the voters answered `round`.

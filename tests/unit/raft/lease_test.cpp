@@ -222,6 +222,24 @@ TEST(Lease, LearnersDoNotCountAndBothHalvesOfAJointMembershipDo) {
   EXPECT_TRUE(n.core.lease_holds());
 }
 
+TEST(Lease, ItDoesNotOutliveTheMembershipThatGaveIt) {
+  Timed n = leader();
+  n.live(2);
+  n.beat(2, n.round());
+  n.beat(3, n.round(), 0);
+  ASSERT_TRUE(n.core.change_membership(remove_node(2)));
+  n.take();
+  for (int i = 0; i < 5 && n.core.membership().is_voter(NodeId(2)); ++i) {
+    n.sync();
+    for (std::uint64_t id : {2, 3}) n.ack(id, n.core.last_log_id().index.value);
+  }
+  ASSERT_FALSE(n.core.membership().is_voter(NodeId(2)));
+  EXPECT_FALSE(n.core.lease_holds()) << "the only one that promised is gone";
+  n.live(2);
+  n.beat(3, n.round(3));
+  EXPECT_TRUE(n.core.lease_holds());
+}
+
 TEST(Lease, ALeaderThatIsNoVoterAnyMoreHasNone) {
   Timed n = leader();
   ASSERT_TRUE(n.core.change_membership(remove_node(1)));
@@ -232,6 +250,8 @@ TEST(Lease, ALeaderThatIsNoVoterAnyMoreHasNone) {
     EXPECT_TRUE(n.core.lease_holds() || !n.core.membership().is_voter(NodeId(1)));
   }
   ASSERT_FALSE(n.core.membership().is_voter(NodeId(1)));
+  n.live(2);
+  for (std::uint64_t id : {2, 3}) n.beat(id, n.round(id));
   ASSERT_EQ(n.core.role(), Role::leader) << "until that is committed";
   EXPECT_FALSE(n.core.lease_holds()) << "who is left may be a sole voter, which asks nobody";
 }
