@@ -11,6 +11,7 @@ kiwi_library(raft
     core.cpp
     election.cpp
     extra_followers.cpp
+    fetched_entries.cpp
     followers.cpp
     leader_lease.cpp
     lease.cpp

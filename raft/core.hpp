@@ -340,7 +340,9 @@ class Core {
   void replicate_to(Progress& p);
   void send_append(Progress& p, Index last);
   void send_entries(Progress& p, std::vector<Entry> entries, std::uint64_t bytes);
+  void send_fetched(Progress& p);
   std::uint64_t may_leave_for(const Progress& p) const;
+  std::uint64_t fetch_bytes() const;
   void advance_commit();
   void refresh_agreed_clock();
 

@@ -340,15 +340,33 @@ void Core::replicate_to(Progress& p) {
       send_append(p, log_.fit(p.next(), end, most));
       continue;
     }
+    if (p.fetched().begins_at(p.next())) {
+      send_fetched(p);
+      continue;
+    }
     std::size_t open = 0;
     for (const OpenFetch& f : open_fetches_) open += f.purpose == FetchFor::follower ? 1 : 0;
-    // At a pace, too, a whole append is read: one read is under way at a time, and what was sent beyond the
-    // allowance is waited for.
+    // At a pace, too, at least a whole append is read: one read is under way at a time, and what was sent
+    // beyond the allowance is waited for.
     if (open < kMaxFollowerFetches && !fetching(FetchFor::follower, p.node()))
       fetch(FetchFor::follower, p.node(), p.next(), std::min(log_.cached_first() - 1, writes_.durable()),
-            options_.max_append_bytes);
+            fetch_bytes());
     return;
   }
+}
+
+/// How much is read back for a follower at once. A read waits behind the writes that are under way, so it has
+/// to bring more than they do, or the follower falls further behind. It also holds up the next writes: where
+/// they are few, it is one append.
+std::uint64_t Core::fetch_bytes() const {
+  const std::uint64_t under_way = log_.bytes_after(std::max(applied_, log_.cached_first() - 1));
+  return std::max(options_.max_append_bytes, std::min(2 * under_way, options_.max_inflight_bytes));
+}
+
+/// One append, of what was read back.
+void Core::send_fetched(Progress& p) {
+  auto append = p.fetched().take(options_.max_append_bytes);
+  send_entries(p, std::move(append.entries), append.bytes);
 }
 
 /// (next - 1, last], from memory.

@@ -23,6 +23,7 @@ void Progress::promise_round(std::uint64_t round) { promised_round_ = std::max(p
 void Progress::ack_round(std::uint64_t round) { acked_round_ = std::max(acked_round_, round); }
 
 void Progress::clear_inflight() {
+  fetched_ = {};
   inflight_.clear();
   inflight_bytes_ = 0;
 }

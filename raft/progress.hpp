@@ -10,6 +10,7 @@
 #include "messages/disk_room.hpp"
 #include "messages/ids.hpp"
 #include "messages/snapshot_meta.hpp"
+#include "raft/fetched_entries.hpp"
 
 namespace kiwi::raft {
 
@@ -91,6 +92,8 @@ class Progress {
   void set_formats(std::uint16_t formats) { formats_ = formats; }
 
   // --- sending
+  /// At most one read (Core::fetch_bytes); let go whenever the appends in flight are given up.
+  FetchedEntries& fetched() { return fetched_; }
   /// Probe state: may the next probe leave?
   bool may_probe() const { return state_ == ProgressState::probe && !paused_ && inflight_.empty(); }
   /// The last probe was lost, or its answer is late: the next one should carry no entries.
@@ -202,6 +205,7 @@ class Progress {
   bool wants_state_ = false;
   bool told_state_ = false;
   bool answered_ = false;
+  FetchedEntries fetched_;
   bool extra_ = false;
   std::int64_t allowance_ = 0;
   std::uint64_t rose_ = 0;

@@ -49,11 +49,9 @@ void Core::entries_read(std::uint64_t fetch_number, std::vector<Entry> entries) 
   open_fetches_.erase(open);
   KIWI_ASSERT(!entries.empty(), "a read of existing entries found none");
   Index expected = f.first;
-  std::uint64_t bytes = 0;
   for (const Entry& e : entries) {
     KIWI_ASSERT(e.id.index == expected && e.id.index <= f.last, "the log store answers what was asked");
     KIWI_ASSERT(log_.term_at(e.id.index) == e.id.term, "the log on disk is not the log");
-    bytes += weight_bytes(e);
     ++expected;
   }
   if (f.purpose == FetchFor::apply) {
@@ -63,8 +61,10 @@ void Core::entries_read(std::uint64_t fetch_number, std::vector<Entry> entries) 
   }
   KIWI_MARK("follower.fetched");
   Progress* p = progress_of(f.follower);
-  if (p != nullptr && p->state() == ProgressState::replicate && p->next() == f.first)
-    send_entries(*p, std::move(entries), bytes);
+  if (p != nullptr && p->state() == ProgressState::replicate && p->next() == f.first) {
+    p->fetched() = FetchedEntries(std::move(entries));
+    send_fetched(*p);
+  }
 }
 
 void Core::read_failed(std::uint64_t fetch_number) {

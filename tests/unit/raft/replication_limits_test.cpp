@@ -122,5 +122,80 @@ TEST_F(FollowerHesitates, NothingIsKeptOnceItIsUnreachable) {
   EXPECT_LE(n.core.log_bytes_in_memory(), 1000u);
 }
 
+/// Node 3 lacks 90 entries that only the disk has. An append takes four of them, the window sixteen.
+struct FollowerOnDisk : testing::Test {
+  static std::uint64_t weight() { return weight_bytes(entry(1, 10)); }
+  static Options small() {
+    Options o = Lone::options(1);
+    o.max_append_bytes = 4 * weight();
+    o.max_inflight_bytes = 16 * weight();
+    return o;
+  }
+  static Restored applied_log() {
+    Restored r = restored(std::vector<std::uint64_t>(99, 1), {Term(1), NodeId(0)}, voters(3));
+    r.applied = r.last;
+    return r;
+  }
+  /// With so many commands under way node 3 is found to have nine entries. Gives the read for it.
+  Fetch returns_beside(int commands) {
+    n.win(2);
+    for (int i = 0; i < commands; ++i) EXPECT_TRUE(n.core.propose(EntryKind::command, entry(1, 10).payload));
+    AppendResponse no;
+    no.term = n.core.term();
+    no.hint = at(0, 10);
+    no.sequence = 1;
+    n.step(3, no);
+    n.ack(3, 9);
+    n.forget();
+    return n.fetches.at(0);
+  }
+  /// The disk answers in full. Gives how many entries each append to node 3 has.
+  std::vector<std::size_t> answer(const Fetch& fetch) {
+    std::vector<Entry> entries;
+    for (std::uint64_t i = 0; i < fetch.max_bytes / weight(); ++i)
+      entries.push_back(entry(1, fetch.first.value + i));
+    n.core.entries_read(fetch.number, std::move(entries));
+    n.take();
+    std::vector<std::size_t> sizes;
+    for (const auto& append : n.got<AppendRequest>(3)) sizes.push_back(append.entries.size());
+    return sizes;
+  }
+
+  Lone n{small(), applied_log()};
+};
+
+TEST_F(FollowerOnDisk, BesideFewWritesOneAppendIsRead) {
+  EXPECT_EQ(answer(returns_beside(1)), std::vector<std::size_t>{4});
+}
+
+// Seen with deep pipelines: each read brought a third of what was written meanwhile.
+TEST_F(FollowerOnDisk, BesideManyWritesMoreIsReadThanTheyBring) {
+  EXPECT_EQ(answer(returns_beside(4)), (std::vector<std::size_t>{4, 4, 1}));
+}
+
+TEST_F(FollowerOnDisk, NoMoreIsReadThanTheWindowTakes) {
+  EXPECT_EQ(answer(returns_beside(50)), (std::vector<std::size_t>{4, 4, 4, 4}));
+  EXPECT_EQ(n.fetches.size(), 1u);
+}
+
+TEST_F(FollowerOnDisk, WhatDoesNotFitIntoTheWindowWaitsAndIsNotReadAgain) {
+  answer(returns_beside(4));
+  n.forget();
+  EXPECT_EQ(answer(n.fetches.at(1)), (std::vector<std::size_t>{4, 4}));
+  n.ack(3, 26);
+  EXPECT_EQ(n.got<AppendRequest>(3).back().entries.at(0).id, at(1, 27));
+  EXPECT_EQ(n.fetches.at(2).first, Index(28));
+}
+
+TEST_F(FollowerOnDisk, AfterALostLinkItGoesOnWhereItWasAcknowledged) {
+  answer(returns_beside(4));
+  answer(n.fetches.at(1));
+  n.core.unreachable(NodeId(3));
+  n.forget();
+  n.beat(3, 0);
+  n.ack(3, 9);
+  EXPECT_EQ(n.fetches.at(2).first, Index(10));
+}
+
 }  // namespace
 }  // namespace kiwi::raft
