@@ -1,6 +1,7 @@
 kiwi_library(raft
   SOURCES
     clock_median.cpp
+    fetched_entries.cpp
     log_sizes.cpp
     membership_steps.cpp
     membership_words.cpp
@@ -11,7 +12,6 @@ kiwi_library(raft
     core.cpp
     election.cpp
     extra_followers.cpp
-    fetched_entries.cpp
     followers.cpp
     leader_lease.cpp
     lease.cpp
