@@ -4,7 +4,8 @@
                 a node that was away comes back by a snapshot: P50, P99, P99.9
     full load   as many SETs as are answered: does anybody stand for election who should not?
 
-    steady.py [--minutes M] [--share S] [--clients N] [--keys N] [--dir DIR] [--only open-loop|full-load] [--output FILE]
+    steady.py [--minutes M] [--share S] [--clients N] [--keys N] [--away kill|pause] [--dir DIR]
+              [--only open-loop|full-load] [--output FILE]
 
 The peak is the median of three runs of 5 s in a closed loop with the same connections, before. Beside the open loop the disk is
 watched (disk_stalls.py), to tell in which seconds it stood still. Nothing is taken out of the percentiles for that.
@@ -59,19 +60,22 @@ def look(node, field):
     return int(node.info()[field])
 
 
-def away_and_back(cluster, leader, seconds):
-    """After a sixth of the time a follower is killed; it is started once the log is purged past it. Gives the seconds until it had its
-    snapshot."""
+def away_and_back(cluster, leader, seconds, how):
+    """After a sixth of the time a follower is killed or paused; it is back once the log is purged past it. Says what happened when."""
+    begin = time.monotonic() + WARM_UP_S
+
+    def now():
+        return f"{time.monotonic() - begin:.0f} s"
     time.sleep(seconds / 6)
     follower = cluster.followers(leader)[0]
-    follower.kill9()
-    before = int(leader.info()["raft_last_log_index"])
+    follower.kill9() if how == "kill" else follower.pause()
+    left, before = now(), int(leader.info()["raft_last_log_index"])
     eventually(seconds, "the log is purged past the node that is away",
                lambda: look(leader, "raft_log_purged_index") > before)
-    follower.start().wait_port()
-    begin = time.monotonic()
+    back = now()
+    follower.start().wait_port() if how == "kill" else follower.resume()
     eventually(seconds, "it has the snapshot", lambda: look(follower, "raft_snapshots_installed") > 0)
-    return time.monotonic() - begin
+    return f"{how} of a follower at {left}, back at {back}, its snapshot installed at {now()}"
 
 
 def worst_seconds(late):
@@ -97,7 +101,7 @@ def open_loop(options, say):
         with DiskWatch(cluster.folder) as disk:
             # Twice as deep as the rate needs at 100 ms: who falls behind is seen as latency, not as fewer commands.
             clients = load(leader.redis_port, options, seconds, "--rate", str(rate), "--pipeline", "1000")
-            back_after = away_and_back(cluster, leader, seconds)
+            story = away_and_back(cluster, leader, seconds, options.away)
             seen = result(clients)
         living = sum(node.running() for node in cluster.nodes)
         latency, late = seen["latency_us"], seen["late_by_second"]
@@ -105,12 +109,12 @@ def open_loop(options, say):
         say(f"| open loop, {options.minutes:g} min at {rate:,.0f}/s ({options.share:.0%} of the peak), {options.clients} connections | "
             f"P50 {latency['p50'] / 1000:.2f} ms, P99 {latency['p99'] / 1000:.2f} ms, P99.9 {latency['p999'] / 1000:.2f} ms, "
             f"longest {latency['max'] / 1000:.0f} ms, later than 20 ms {sum(late):,} in {sum(n > 0 for n in late)} of the seconds "
-            f"(most: {worst_seconds(late)}; the kill is at {seconds / 6:.0f} s); "
+            f"(most: {worst_seconds(late)}); "
             f"the disk: {disk.summary()}, with {late_beside(disk.stalls, late):,} of the late answers | "
             f"{latency['count']:,} SETs, errors {seen['errors'] or 'none'}, never sent "
             f"{seen['behind']}, unanswered at the end {seen['unanswered']}; "
             f"elections {elections(cluster) - term}; {purged:,} entries purged; {living} nodes at the end; "
-            f"a snapshot installed {back_after:.0f} s after the node came back |")
+            f"{story} |")
 
 
 def full_load(options, say):
@@ -131,6 +135,8 @@ def main():
     parser.add_argument("--share", type=float, default=0.6, help="of the peak rate (default: %(default)s)")
     parser.add_argument("--clients", type=int, default=50)
     parser.add_argument("--keys", type=int, default=500_000, help="of 200 bytes, loaded before (default: %(default)s)")
+    parser.add_argument("--away", choices=("kill", "pause"), default="kill",
+                        help="how a follower comes to need a snapshot; kill adds the end of a process and a recovery (default: %(default)s)")
     parser.add_argument("--dir", help="where the data lies while measuring (default: the temporary folder)")
     parser.add_argument("--only", choices=sorted(PARTS), action="append")
     parser.add_argument("--output", help="write the table here, too")
