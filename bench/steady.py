@@ -68,12 +68,14 @@ def away_and_back(cluster, leader, seconds, how):
         return f"{time.monotonic() - begin:.0f} s"
     time.sleep(seconds / 6)
     follower = cluster.followers(leader)[0]
-    follower.kill9() if how == "kill" else follower.pause()
+    leave, come_back = (follower.kill9, follower.start) if how == "kill" else (follower.pause, follower.resume)
+    leave()
     left, before = now(), int(leader.info()["raft_last_log_index"])
     eventually(seconds, "the log is purged past the node that is away",
                lambda: look(leader, "raft_log_purged_index") > before)
     back = now()
-    follower.start().wait_port() if how == "kill" else follower.resume()
+    come_back()
+    follower.wait_port()
     eventually(seconds, "it has the snapshot", lambda: look(follower, "raft_snapshots_installed") > 0)
     return f"{how} of a follower at {left}, back at {back}, its snapshot installed at {now()}"
 
@@ -110,7 +112,7 @@ def open_loop(options, say):
             f"P50 {latency['p50'] / 1000:.2f} ms, P99 {latency['p99'] / 1000:.2f} ms, P99.9 {latency['p999'] / 1000:.2f} ms, "
             f"longest {latency['max'] / 1000:.0f} ms, later than 20 ms {sum(late):,} in {sum(n > 0 for n in late)} of the seconds "
             f"(most: {worst_seconds(late)}); "
-            f"the disk: {disk.summary()}, with {late_beside(disk.stalls, late):,} of the late answers | "
+            f"the disk: {disk.summary()}, {late_beside(disk.stalls, late):,} late answers in those seconds | "
             f"{latency['count']:,} SETs, errors {seen['errors'] or 'none'}, never sent "
             f"{seen['behind']}, unanswered at the end {seen['unanswered']}; "
             f"elections {elections(cluster) - term}; {purged:,} entries purged; {living} nodes at the end; "
