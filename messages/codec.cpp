@@ -1,6 +1,6 @@
 #include "messages/codec.hpp"
 
-#include <xxhash.h>
+#include "messages/xxh3.hpp"
 
 #include <algorithm>
 #include <cstring>

@@ -1,6 +1,6 @@
 #include "messages/content_hash.hpp"
 
-#include <xxhash.h>
+#include "messages/xxh3.hpp"
 
 #include <new>
 

@@ -1,6 +1,6 @@
 #include "messages/salted_checksum.hpp"
 
-#include <xxhash.h>
+#include "messages/xxh3.hpp"
 
 namespace kiwi {
 

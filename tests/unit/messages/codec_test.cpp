@@ -5,7 +5,9 @@
 #include <cstring>
 #include <functional>
 
+#include "messages/content_hash.hpp"
 #include "messages/limits.hpp"
+#include "messages/salted_checksum.hpp"
 #include "tests/unit/messages/samples.hpp"
 
 namespace kiwi::test {
@@ -56,6 +58,20 @@ TEST(CodecFormat, VoteIsVersionedAndChecksummed) {
 
 TEST(CodecFormat, ChecksumIsXxh3) {
   EXPECT_EQ(checksum64(""), 0x2d06800538d394c2u);  // XXH3_64bits of nothing, seed 0
+}
+
+// The values are those of the library's plain functions; here it uses the widest vectors of this CPU.
+TEST(CodecFormat, ChecksumsOfLongInputsAreTheSameOnEveryCpu) {
+  std::string bytes(100'003, '\0');
+  for (std::uint64_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<char>(i * i / 7 % 251);
+  EXPECT_EQ(checksum64(bytes), 0x55f4287ce14d4178u);
+  EXPECT_EQ(salted_checksum64(bytes, 42), 0xb55bd6586ead51c5u);
+  for (const std::size_t piece : {1u, 63u, 256u, 1024u, 1025u, 4096u, 65'536u, 200'000u}) {
+    ContentHasher hasher;
+    for (std::size_t at = 0; at < bytes.size(); at += piece)
+      hasher.add(std::string_view(bytes).substr(at, piece));
+    EXPECT_EQ(hasher.hash(), (ContentHash{0x55f4287ce14d4178u, 0x6b16ae3ae541e96cu})) << piece;
+  }
 }
 
 // --- Round trips
