@@ -380,7 +380,7 @@ TEST(Replication, AnUnreachableFollowerIsProbedOnceItIsHeardAgain) {
   EXPECT_EQ(n.got<AppendRequest>(2).back().entries.size(), 20u);
 }
 
-TEST(Replication, AFollowerThatNeedsPurgedEntriesWaitsForASnapshot) {
+Restored purged_to_10() {
   Restored r;
   r.vote = {Term(3), NodeId(0)};
   r.purged = at(2, 10);
@@ -388,7 +388,30 @@ TEST(Replication, AFollowerThatNeedsPurgedEntriesWaitsForASnapshot) {
   r.last = at(3, 12);
   r.runs = {{Term(3), Index(11)}};
   r.memberships = {{LogId{}, voters(3)}};
-  Lone n(Lone::options(1), r);
+  return r;
+}
+
+TEST(Replication, WhoWaitsForASnapshotHearsOfNoCommitUnlessItLacksRoom) {
+  Lone n(Lone::options(1), purged_to_10());
+  n.win(3);
+  n.ack(2, 4);
+  ASSERT_EQ(n.core.followers().at(0).state, ProgressState::snapshot);
+  const auto told = [&](DiskRoom room) {
+    HeartbeatResponse m;
+    m.term = n.core.term();
+    m.formats = kKnownFormats;
+    m.room = room;
+    n.step(2, m);
+    n.forget();
+    n.tick(static_cast<int>(n.core.options().heartbeat_ticks));
+    return n.got<HeartbeatRequest>(2).at(0).commit;
+  };
+  EXPECT_EQ(told(DiskRoom::enough), Index(0));
+  EXPECT_EQ(told(DiskRoom::none), Index(4));
+}
+
+TEST(Replication, AFollowerThatNeedsPurgedEntriesWaitsForASnapshot) {
+  Lone n(Lone::options(1), purged_to_10());
   n.win(3);
   AppendResponse no;
   no.term = n.core.term();
