@@ -139,8 +139,10 @@ Result<void> RedisMachine::request_flush() {
     // A flush that failed is never over.
     if (auto error = impl_->database->background_error())
       throw StorageFailure(*error);
+    // Who asked before does not know yet how that ended; it asks once more if that was not enough.
+    const bool asked_before = impl_->flush_when_written;
     impl_->flush_if_asked();
-    if (impl_->database->flushing())
+    if (asked_before || impl_->database->flushing())
       return;
     if (!impl_->write_back || impl_->write_back->finished()) {
       if (impl_->unwritten || impl_->membership_changed)

@@ -299,6 +299,25 @@ TEST(WriteBack, AFlushThatIsAskedForWaitsForNobodyAndComesAllTheSame) {
   EXPECT_GE(machine->durable_applied(), wanted);
 }
 
+// The raft actor asks until it hears that enough is durable, so once more after the table has joined. A
+// second, small generation would push the large one out of memory, and the newest values would be read from
+// the disk.
+TEST(WriteBack, ToAskAgainForAFlushThatIsJustOverBeginsNoOther) {
+  Folder folder;
+  Machine machine(folder.path("data"), 256u << 10, three_nodes(), 1 << 20);
+  for (int i = 0; i < 100; ++i) machine.write({"SET", "key" + std::to_string(i), std::string(4000, 'v')});
+  ASSERT_TRUE(machine->request_flush().has_value());
+  const auto work = machine->work_aside();
+  ASSERT_TRUE(work);
+  machine.write("SET later 1");
+  work();
+  ASSERT_TRUE(machine->request_flush().has_value());
+  EXPECT_EQ(machine->durable_applied(), Index(100));
+  EXPECT_FALSE(machine->work_aside());
+  ASSERT_TRUE(machine->request_flush().has_value());
+  EXPECT_TRUE(machine->work_aside()) << "who has heard that, and asks, wants more";
+}
+
 TEST(WriteBack, FiguresCanBeAskedForWhileASnapshotIsBuilt) {
   Folder folder;
   Machine machine(folder.path("data"), 256u << 10, three_nodes(), 2000);
