@@ -203,13 +203,15 @@ void ClientConnection::make_snapshot(std::uint64_t slot) {
   });
 }
 
-std::uint64_t ClientConnection::in_flight_limit() const {
-  return std::clamp<std::uint64_t>(kReplyBudgetBytes / (reply_estimate_ + 1), 1,
-                                   shared_->options.max_in_flight);
+/// Asked six times for a command, so without a division.
+bool ClientConnection::has_enough_in_flight() const {
+  const std::uint64_t commands = slots_.size();
+  return commands >= shared_->options.max_in_flight ||
+         (commands > 0 && (commands + 1) * (reply_estimate_ + 1) > kReplyBudgetBytes);
 }
 
 bool ClientConnection::full() const {
-  return closing_ || waits_for_turn() || slots_.size() >= in_flight_limit() ||
+  return closing_ || waits_for_turn() || has_enough_in_flight() ||
          unsent() >= shared_->options.max_unsent_bytes;
 }
 

@@ -137,7 +137,7 @@ class ClientConnection {
   void close_when_written();
   void hand_over();
   std::uint64_t unsent() const { return out_.size() + with_transport_; }
-  std::uint64_t in_flight_limit() const;
+  bool has_enough_in_flight() const;
   void note_reply_size(std::uint64_t bytes);
 
   ClientTransport& transport_;

@@ -38,21 +38,12 @@ Decoded<ClientRequest> decode_command(const Entry& entry) {
 }
 Decoded<ClientRequest> decode_command(const StateQuery& query) { return decode_request(query.payload); }
 
-/// Some commands, and what is known of their first keys on its way to the CPU while the first is carried out.
 template <class Item>
-std::vector<Decoded<ClientRequest>> decode_ahead(std::span<const Item> items, const Overlay& overlay) {
-  constexpr std::size_t kAhead = 16;
+std::vector<Decoded<ClientRequest>> decode_some(std::span<const Item> items, std::size_t most) {
+  items = items.first(std::min(items.size(), most));
   std::vector<Decoded<ClientRequest>> requests;
-  std::array<std::uint64_t, kAhead> hashes;
-  std::size_t keys = 0;
-  requests.reserve(std::min(items.size(), kAhead));
-  for (const auto& item : items.first(std::min(items.size(), kAhead))) {
-    const auto& request = requests.emplace_back(decode_command(item));
-    if (request && request->command.args.size() > 1)
-      hashes[keys++] = data_format::key_hash(request->command.args[1].view());
-  }
-  if (requests.size() > 1)
-    overlay.foresee(std::span(hashes).first(keys));
+  requests.reserve(items.size());
+  for (const auto& item : items) requests.push_back(decode_command(item));
   return requests;
 }
 
@@ -70,6 +61,17 @@ RedisMachine::~RedisMachine() = default;
 AppliedState RedisMachine::applied_state() const {
   const auto& state = impl_->state;
   return {state.applied, state.clock_ms, impl_->membership, state.membership_id};
+}
+
+void RedisMachine::Impl::foresee(std::span<const Decoded<ClientRequest>> requests) const {
+  if (requests.size() < 2)
+    return;
+  std::array<std::uint64_t, kForeseen> hashes;
+  std::size_t keys = 0;
+  for (const auto& request : requests.first(std::min(requests.size(), kForeseen)))
+    if (request && request->command.args.size() > 1)
+      hashes[keys++] = data_format::key_hash(request->command.args[1].view());
+  overlay->foresee(std::span(hashes).first(keys));
 }
 
 Reply RedisMachine::Impl::apply_command(const Entry& entry, const Decoded<ClientRequest>& request) {
@@ -139,7 +141,8 @@ Result<ApplyResult> RedisMachine::apply(const std::vector<Entry>& entries) {
     ApplyResult result;
     result.replies.reserve(entries.size());
     for (std::size_t next = 0; next < entries.size();) {
-      const auto requests = decode_ahead(std::span(entries).subspan(next), *impl_->overlay);
+      const auto requests = decode_some(std::span(entries).subspan(next), Impl::kForeseen);
+      impl_->foresee(requests);
       for (const auto& request : requests) {
         const auto& entry = entries[next++];
         result.replies.push_back(impl_->apply_entry(entry, request));
@@ -203,7 +206,9 @@ Result<void> RedisMachine::query_each(const std::vector<StateQuery>& queries,
   const std::lock_guard lock(impl_->mutex);
   return guarded(*impl_->database, impl_->failed, [&] {
     for (std::size_t next = 0; next < queries.size();) {
-      for (const auto& request : decode_ahead(std::span(queries).subspan(next), *impl_->overlay))
+      const auto requests = decode_some(std::span(queries).subspan(next), Impl::kForeseen);
+      impl_->foresee(requests);
+      for (const auto& request : requests)
         if (!take(impl_->answer(queries[next++], request)))
           return;
     }

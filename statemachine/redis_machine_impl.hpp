@@ -5,6 +5,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "messages/client.hpp"
@@ -39,6 +40,9 @@ struct RedisMachine::Impl {
   Reply apply_command(const Entry& entry, const Decoded<ClientRequest>& request);
   StateAnswer answer(const StateQuery& query, const Decoded<ClientRequest>& request);
   Reply answer(const RedisCommand& command, ReadView& view, std::uint64_t seed);
+  static constexpr std::size_t kForeseen = 16;
+  /// Has the CPU fetch what is known of the first keys of the first kForeseen, all at the same time.
+  void foresee(std::span<const Decoded<ClientRequest>> requests) const;
   /// Its one key is at hand, and what it may give is small.
   bool is_prompt(const Decoded<ClientRequest>& request);
   /// After each was found prompt: they still are, all together.

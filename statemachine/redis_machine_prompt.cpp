@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <mutex>
+#include <span>
 
 #include "messages/fault_points.hpp"
 #include "statemachine/command_table.hpp"
@@ -12,10 +13,10 @@
 namespace kiwi {
 namespace {
 
-/// Few, so that few clients are served without a wake-up of another thread. Where many wait, the thread that
-/// asks is the one that has most to do, above all where they read (docs/experiments.md).
+/// To wake another thread and to be woken by it takes longer than so many. More, as from pipelines, are worth
+/// that: the thread that asks has other things to do meanwhile (docs/experiments.md).
 constexpr std::size_t kMostEntries = 32;
-constexpr std::size_t kMostQueries = 4;
+constexpr std::size_t kMostQueries = 256;
 /// Of one request, and of the value that its key holds.
 constexpr std::uint64_t kMostBytes = 4u << 10;
 /// Of all requests together, so that a value that grows with each stays short.
@@ -113,7 +114,11 @@ std::optional<AnsweredAtOnce> RedisMachine::query_at_once(const std::vector<Stat
     if (query.payload.size() > kMostBytes)
       return std::nullopt;
     requests.push_back(decode_request(query.payload));
-    if (!impl.is_prompt(requests.back()))
+  }
+  for (std::size_t i = 0; i < requests.size(); ++i) {
+    if (i % Impl::kForeseen == 0)
+      impl.foresee(std::span(requests).subspan(i));
+    if (!impl.is_prompt(requests[i]))
       return std::nullopt;
   }
   if (!impl.all_in_reach(requests))

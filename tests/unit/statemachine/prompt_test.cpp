@@ -81,6 +81,26 @@ TEST_F(Prompt, OneCommandThatMustWaitHoldsUpTheWholeBatch) {
   EXPECT_EQ(read("GET a"), "\"12\"");
 }
 
+TEST_F(Prompt, TheReadsOfManyClientsAreAnsweredAtOnceButNotThoseOfPipelines) {
+  std::vector<StateQuery> queries;
+  const auto ask = [&](std::uint64_t token, const std::string& line) {
+    queries.push_back({token, machine.now_ms, encode_request({command_of(words_of(line))})});
+  };
+  for (std::uint64_t i = 0; i < 256; ++i) {
+    write("SET key" + std::to_string(i) + " " + std::to_string(i));
+    ask(i, "GET key" + std::to_string(i));
+  }
+  const auto done = machine->query_at_once(queries);
+  ASSERT_TRUE(done.has_value());
+  ASSERT_EQ(done->answers.size(), 256u);
+  for (const auto& answer : done->answers) EXPECT_EQ(answer.reply.text.view(), std::to_string(answer.token));
+  ask(256, "GET key0");
+  EXPECT_FALSE(machine->query_at_once(queries).has_value());
+  queries.resize(100);
+  ask(100, "KEYS *");
+  EXPECT_FALSE(machine->query_at_once(queries).has_value()) << "the last one may take long";
+}
+
 TEST_F(Prompt, EntriesOfTheMachinesOwnBusinessAreLeft) {
   EXPECT_FALSE(
       machine->apply_at_once({machine.entry_of(EntryKind::digest, Bytes(std::string(8, '\0')))}).has_value());
