@@ -19,12 +19,12 @@ constexpr std::uint64_t kSmallBacklogBytes = 64u << 10;
 /// Reads of old entries for followers, all together.
 constexpr std::size_t kMaxFollowerFetches = 4;
 
-/// What a heartbeat calls committed. Nothing to a follower that a snapshot will be sent to: after a restart
-/// it would apply its whole log again, and write that to its disk, only to have it replaced. One that is
-/// short of room gets no snapshot, and may need to apply its log in order to purge it.
-Index commit_for(const Progress& p, Index commit) {
-  const bool is_replaced = p.state() == ProgressState::snapshot && p.room() == DiskRoom::enough;
-  return is_replaced ? Index(0) : std::min(commit, p.match());
+/// What a heartbeat calls committed. Nothing to a follower that this log has left behind: after a restart it
+/// would apply all of its own again, and write that to its disk, only to have it replaced by a snapshot. But
+/// one that is short of room gets no snapshot, and may need to apply its log in order to purge it.
+Index commit_for(const Progress& p, Index commit, const LogView& log) {
+  const bool left_behind = p.match() < log.purged().index && p.room() == DiskRoom::enough;
+  return left_behind ? Index(0) : std::min(commit, p.match());
 }
 }  // namespace
 
@@ -98,7 +98,7 @@ void Core::tick_leader() {
   }
   // While nothing else is sent, followers learn of a commit at the next tick.
   for (Progress& p : progress_)
-    if (p.sent_commit() < commit_for(p, commit_))
+    if (p.sent_commit() < commit_for(p, commit_, log_))
       send_heartbeat(p);
 }
 
@@ -157,7 +157,7 @@ bool Core::in_the_way() {
 void Core::send_heartbeat(Progress& p) {
   HeartbeatRequest m;
   m.term = vote_.term;
-  m.commit = KIWI_MUTANT(heartbeat_commit_beyond) ? commit_ : commit_for(p, commit_);
+  m.commit = KIWI_MUTANT(heartbeat_commit_beyond) ? commit_ : commit_for(p, commit_, log_);
   m.round = reads_.round();
   p.commit_sent(m.commit);
   p.ask_round(m.round);
@@ -232,7 +232,7 @@ void Core::handle(NodeId from, const AppendResponse& m) {
       p->set_rose(extras_.acknowledged());
       advance_commit();
       // The next append, which says what is committed, comes later than to the others; who reads there waits.
-      if (p->extra() && p->sent_commit() < commit_for(*p, commit_))
+      if (p->extra() && p->sent_commit() < commit_for(*p, commit_, log_))
         send_heartbeat(*p);
     }
     if (returns && p->state() == ProgressState::replicate && p->match() < commit_ && commit_ >= noop_)
