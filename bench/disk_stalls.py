@@ -22,7 +22,7 @@ STALL_S = 0.02
 
 class DiskWatch:
     """`with DiskWatch(folder) as watch:` `watch.stalls` are the reads that took more than 20 ms, as (begin, end) in seconds since the
-    block began. They do not say who held the disk up. OSError: the folder has no direct reads."""
+    block began. They do not say who held the disk up. A folder without direct reads is not watched."""
 
     def __init__(self, folder=None):
         self.stalls = []
@@ -30,7 +30,10 @@ class DiskWatch:
             file.write(os.urandom(BLOCK_BYTES))
             file.flush()
             os.fsync(file.fileno())
-            self._descriptor = os.open(file.name, os.O_RDONLY | os.O_DIRECT)
+            try:
+                self._descriptor = os.open(file.name, os.O_RDONLY | os.O_DIRECT)
+            except OSError:
+                self._descriptor = None
         self._over = threading.Event()
         self._thread = threading.Thread(target=self._watch)
 
@@ -41,12 +44,13 @@ class DiskWatch:
     def __exit__(self, *_):
         self._over.set()
         self._thread.join()
-        os.close(self._descriptor)
+        if self._descriptor is not None:
+            os.close(self._descriptor)
 
     def _watch(self):
         aligned = mmap.mmap(-1, BLOCK_BYTES)
         zero = time.monotonic()
-        while not self._over.wait(PAUSE_S):
+        while self._descriptor is not None and not self._over.wait(PAUSE_S):
             begin = time.monotonic()
             os.preadv(self._descriptor, [aligned], 0)
             end = time.monotonic()
@@ -54,6 +58,8 @@ class DiskWatch:
                 self.stalls.append((begin - zero, end - zero))
 
     def summary(self):
+        if self._descriptor is None:
+            return "not watched, for want of direct reads"
         lengths = [1000 * (end - begin) for begin, end in self.stalls]
         return f"{len(lengths)} stalls, {sum(lengths):.0f} ms together, the longest {max(lengths):.0f} ms" if lengths else "no stall"
 

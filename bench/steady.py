@@ -21,6 +21,7 @@ import tempfile
 import time
 
 from disk_stalls import DiskWatch
+from grid.machine import StolenTime
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
@@ -100,6 +101,7 @@ def open_loop(options, say):
         rate = options.share * peak(leader.redis_port, options)
         term, purged = elections(cluster), int(leader.info()["raft_log_purged_index"])
         print(f"open loop: {rate:,.0f}/s for {options.minutes:g} min", file=sys.stderr, flush=True)
+        stolen = StolenTime()
         with DiskWatch(cluster.folder) as disk:
             # Twice as deep as the rate needs at 100 ms: who falls behind is seen as latency, not as fewer commands.
             clients = load(leader.redis_port, options, seconds, "--rate", str(rate), "--pipeline", "1000")
@@ -112,7 +114,8 @@ def open_loop(options, say):
             f"P50 {latency['p50'] / 1000:.2f} ms, P99 {latency['p99'] / 1000:.2f} ms, P99.9 {latency['p999'] / 1000:.2f} ms, "
             f"longest {latency['max'] / 1000:.0f} ms, later than 20 ms {sum(late):,} in {sum(n > 0 for n in late)} of the seconds "
             f"(most: {worst_seconds(late)}); "
-            f"the disk: {disk.summary()}, {late_beside(disk.stalls, late):,} late answers in those seconds | "
+            f"the disk: {disk.summary()}, {late_beside(disk.stalls, late):,} late answers in those seconds; "
+            f"{stolen.share():.1%} of the cores' time stolen | "
             f"{latency['count']:,} SETs, errors {seen['errors'] or 'none'}, never sent "
             f"{seen['behind']}, unanswered at the end {seen['unanswered']}; "
             f"elections {elections(cluster) - term}; {purged:,} entries purged; {living} nodes at the end; "

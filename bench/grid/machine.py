@@ -20,6 +20,22 @@ def describe():
             "load_before": os.getloadavg()[0]}
 
 
+class StolenTime:
+    """The share of the cores' time, since it was made, in which a virtual machine had work and its host did not let it run."""
+
+    def __init__(self):
+        self._begin = self._ticks()
+
+    @staticmethod
+    def _ticks():
+        with open("/proc/stat", encoding="ascii") as stat:
+            return [int(count) for count in stat.readline().split()[1:9]]  # the last one is "steal"
+
+    def share(self):
+        spent = [now - before for now, before in zip(self._ticks(), self._begin)]
+        return spent[-1] / max(1, sum(spent))
+
+
 def disk_flushes():
     """How often the disk under the servers' data has flushed its cache, for anybody. None: the kernel does not count it there."""
     device = os.stat(os.environ.get("KIWI_TEST_DIR") or tempfile.gettempdir()).st_dev

@@ -127,7 +127,9 @@ def main():
               "seconds": options.seconds, "machine": machine.describe()}
     try:
         report["fdatasync_us"] = machine.fdatasync_us(folder)
+        stolen = machine.StolenTime()
         results, common, report["servers"] = measure_all(options, program, cells)
+        report["machine"]["stolen"] = stolen.share()
         text = write_results(options.output, report, results, common)  # kept even if etcd fails
         if not options.no_etcd and not options.quick:
             report["etcd"] = [beside_etcd(options, program, number) for number in range(min(options.rounds, ETCD_ROUNDS))]

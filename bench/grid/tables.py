@@ -82,7 +82,8 @@ def whole(report, results, common):
     servers = list(next(iter(results.values())))
     text = (f"Taken by `scripts/bench.sh{' --quick' if report['quick'] else ''}` on {report['date']}: "
             f"{machine['processor']}, {machine['cores']} cores for servers and clients together, {machine['memory']}, Linux "
-            f"{machine['kernel']}. Load before the run: {machine['load_before']:.2f}.\n"
+            f"{machine['kernel']}. Load before the run: {machine['load_before']:.2f}. "
+            f"Stolen by a host meanwhile: {machine['stolen']:.1%} of the cores' time.\n"
             f"fdatasync of 4 KiB appended: median {report['fdatasync_us']['median']} us, P99 {report['fdatasync_us']['p99']} us. "
             f"{report['rounds']} rounds in turns, {report['seconds']} s each; medians. Ratios are medians of each round's.\n"
             "Each run begins when all servers have finished what earlier ones left them to do, or after 20 s.\n"
