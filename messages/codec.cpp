@@ -1,6 +1,6 @@
 #include "messages/codec.hpp"
 
-#include "messages/xxh3.hpp"
+#include <xxhash.h>
 
 #include <algorithm>
 #include <cstring>

@@ -1,6 +1,6 @@
 #include "messages/content_hash.hpp"
 
-#include "messages/xxh3.hpp"
+#include <xxhash.h>
 
 #include <new>
 

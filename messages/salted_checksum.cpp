@@ -1,6 +1,6 @@
 #include "messages/salted_checksum.hpp"
 
-#include "messages/xxh3.hpp"
+#include <xxhash.h>
 
 namespace kiwi {
 

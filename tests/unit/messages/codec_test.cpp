@@ -60,8 +60,8 @@ TEST(CodecFormat, ChecksumIsXxh3) {
   EXPECT_EQ(checksum64(""), 0x2d06800538d394c2u);  // XXH3_64bits of nothing, seed 0
 }
 
-// The values are those of the library's plain functions; here it uses the widest vectors of this CPU.
-TEST(CodecFormat, ChecksumsOfLongInputsAreTheSameOnEveryCpu) {
+// XXH3 takes another way through inputs of more than 240 bytes.
+TEST(CodecFormat, ChecksumsOfLongInputs) {
   std::string bytes(100'003, '\0');
   for (std::uint64_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<char>(i * i / 7 % 251);
   EXPECT_EQ(checksum64(bytes), 0x55f4287ce14d4178u);
