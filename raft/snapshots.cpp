@@ -146,6 +146,8 @@ void Core::handle(NodeId from, const InstallSnapshotResponse& m) {
         return;  // about an earlier one
       KIWI_MARK("snapshot.refused");
       p->refused_offer(std::min(m.match.index, log_.last().index));
+      // The commit that other heartbeats keep from it (followers.cpp): it may have to purge to make room.
+      send(from, HeartbeatRequest{vote_.term, std::min(commit_, p->match()), reads_.round()});
       return;
     case InstallState::receiving:
       if (of_the_offered)

@@ -194,6 +194,7 @@ std::string Stage::command(const std::string& line) {
     SimNode& n = node(node_number(arg(1)));
     if (const auto offer = n.take_offer()) {
       printed = "snapshot " + to_string(offer->last_log_id) + "\n";
+      n.receiving(*offer);
       n.received(*offer, words.size() < 3);
     } else {
       printed = "nothing is offered\n";
