@@ -137,7 +137,8 @@ void changing_storms(std::size_t nodes, std::uint64_t seeds) {
 }
 
 TEST(RandomStorms, ThreeNodesThatChange) { changing_storms(3, 100); }
-TEST(RandomStorms, OneNodeThatGrows) { changing_storms(1, 120); }
+// A node is removed on about every fourth seed; of 120 seeds that is too few to count on.
+TEST(RandomStorms, OneNodeThatGrows) { changing_storms(1, 360); }
 TEST(RandomStorms, FiveNodesThatChange) { changing_storms(5, 40); }
 
 /// Reads by lease, in both kinds of storms. No read is from the past, though clocks go at different rates.
