@@ -126,10 +126,13 @@ Reply RedisMachine::Impl::apply_entry(const Entry& entry, const Decoded<ClientRe
   }
   state.applied = entry.id;
   unwritten = true;
-  // As fast as the entry may fill the new generation: an MSET brings many keys.
-  overlay->destroy_some_old(request ? request->command.args.size() : 0);
   ++totals.entries_applied;
   return reply;
+}
+
+void RedisMachine::Impl::destroy_some_old(const Decoded<ClientRequest>& request) {
+  // As fast as an entry may fill the new generation: an MSET brings many keys.
+  overlay->destroy_some_old(request ? request->command.args.size() : 0, totals.queries > 0);
 }
 
 Result<ApplyResult> RedisMachine::apply(const std::vector<Entry>& entries) {
@@ -146,6 +149,7 @@ Result<ApplyResult> RedisMachine::apply(const std::vector<Entry>& entries) {
       for (const auto& request : requests) {
         const auto& entry = entries[next++];
         result.replies.push_back(impl_->apply_entry(entry, request));
+        impl_->destroy_some_old(request);
         if (entry.kind == EntryKind::digest) {
           impl_->commit();
           impl_->digests->request(entry.id.index, impl_->state.keys);
@@ -208,9 +212,11 @@ Result<void> RedisMachine::query_each(const std::vector<StateQuery>& queries,
     for (std::size_t next = 0; next < queries.size();) {
       const auto requests = decode_some(std::span(queries).subspan(next), Impl::kForeseen);
       impl_->foresee(requests);
-      for (const auto& request : requests)
+      for (const auto& request : requests) {
         if (!take(impl_->answer(queries[next++], request)))
           return;
+        impl_->destroy_some_old(request);
+      }
     }
   });
 }

@@ -40,6 +40,8 @@ struct RedisMachine::Impl {
   Reply apply_command(const Entry& entry, const Decoded<ClientRequest>& request);
   StateAnswer answer(const StateQuery& query, const Decoded<ClientRequest>& request);
   Reply answer(const RedisCommand& command, ReadView& view, std::uint64_t seed);
+  /// After an entry or a query. Not between those of a batch that is done at once: their keys stay in reach.
+  void destroy_some_old(const Decoded<ClientRequest>& request);
   static constexpr std::size_t kForeseen = 16;
   /// Has the CPU fetch what is known of the first keys of the first kForeseen, all at the same time.
   void foresee(std::span<const Decoded<ClientRequest>> requests) const;

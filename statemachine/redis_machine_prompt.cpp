@@ -89,6 +89,7 @@ std::optional<AppliedAtOnce> RedisMachine::apply_at_once(const std::vector<Entry
     at_once.result.replies.reserve(entries.size());
     for (std::size_t i = 0; i < entries.size(); ++i)
       at_once.result.replies.push_back(impl.apply_entry(entries[i], requests[i]));
+    for (const auto& request : requests) impl.destroy_some_old(request);
     ++impl.totals.batches_applied;
     at_once.result.next_deadline_ms = impl.overlay->first_deadline();
     impl.overlay->release();
@@ -129,6 +130,7 @@ std::optional<AnsweredAtOnce> RedisMachine::query_at_once(const std::vector<Stat
     at_once.answers.reserve(queries.size());
     for (std::size_t i = 0; i < queries.size(); ++i)
       at_once.answers.push_back(impl.answer(queries[i], requests[i]));
+    for (const auto& request : requests) impl.destroy_some_old(request);
     return at_once;
   });
   return done ? std::optional(std::move(*done)) : std::nullopt;

@@ -11,8 +11,15 @@ void OldGenerations::add(std::shared_ptr<Generation> generation, std::uint64_t m
     generations_.erase(generations_.begin());
 }
 
-void OldGenerations::destroy_some(std::size_t at_least) {
-  if (!generations_.empty() && !generations_.front()->destroy_some(std::max(kEntriesPerStep, at_least)))
+void OldGenerations::destroy_some(std::size_t at_least,
+                                  const std::function<void(const Generation::Entry&)>& last_look) {
+  if (generations_.empty())
+    return;
+  auto& oldest = *generations_.front();
+  const auto count = std::min(std::max(kEntriesPerStep, at_least), oldest.size());
+  if (last_look && generations_.size() == 1)
+    std::for_each_n(oldest.entries().begin(), count, std::cref(last_look));
+  if (!oldest.destroy_some(count))
     generations_.erase(generations_.begin());
 }
 

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <vector>
 
@@ -24,8 +25,10 @@ class OldGenerations {
   /// Earlier ones are destroyed at once, oldest first, while there are more than kMost in all or they took
   /// more than `most_bytes` together when they were whole. Allocates nothing.
   void add(std::shared_ptr<Generation> generation, std::uint64_t most_bytes);
-  /// One step, in the oldest: kEntriesPerStep, or `at_least` entries.
-  void destroy_some(std::size_t at_least = 0);
+  /// One step, in the oldest: kEntriesPerStep, or `at_least` entries. If that is also the one that was added
+  /// last, `last_look` sees each before it goes.
+  void destroy_some(std::size_t at_least = 0,
+                    const std::function<void(const Generation::Entry&)>& last_look = {});
 
  private:
   std::uint64_t bytes() const;

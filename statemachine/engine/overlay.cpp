@@ -237,6 +237,7 @@ void Overlay::erase_all() {
   now_ = std::make_shared<Generation>();
   now_->erased_all = true;
   before_.reset();
+  old_is_valid_ = false;
   earlier_.clear();
   cache_.clear();
   index_.reset();
@@ -348,12 +349,24 @@ std::shared_ptr<const Generation> Overlay::end_generation(std::shared_ptr<const 
   if (before_)
     earlier_.take(*before_, std::move(keys_of_old));
   // From here on nothing fails.
+  old_is_valid_ = before_ != nullptr;
   if (auto old = std::exchange(before_, std::exchange(now_, std::move(next))))
     old_.add(std::move(old), most_bytes - std::min(most_bytes, before_->bytes));
   index_.reset();
   database_first_ms_ = first;
   first_unsure_ = false;
   return before_;
+}
+
+void Overlay::destroy_some_old(std::size_t at_least, bool for_readers) {
+  if (!for_readers || !old_is_valid_)
+    return old_.destroy_some(at_least);
+  old_.destroy_some(at_least, [this](const Generation::Entry& old) {
+    // Its generation is in the database, so this is the key's row unless a younger one knows better.
+    if (old.slot.present && old.slot.has_payload && before_->find(old.hash, old.key) == nullptr &&
+        now_->find(old.hash, old.key) == nullptr && cache_.has_room_to_spare(old.hash))
+      cache_.put(old.hash, old.key, old.slot.record.meta, old.slot.record.payload.view());
+  });
 }
 
 void Overlay::walk(std::uint64_t from_hash, const Visitor& visit) {

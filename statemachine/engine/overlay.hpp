@@ -87,8 +87,10 @@ class Overlay final : public KeyView {
   /// the last two stay whatever they take.
   std::shared_ptr<const Generation> end_generation(std::shared_ptr<const KeyTable> keys_of_old,
                                                    std::uint64_t most_bytes);
-  /// For each entry: destroys a part of what end_generation() left.
-  void destroy_some_old(std::size_t at_least) { old_.destroy_some(at_least); }
+  /// For each entry and query: destroys a part of what end_generation() left. `for_readers`: records that
+  /// have not changed since go to the cache, so that what was written is not read back from the disk. That
+  /// may take another key out of reach.
+  void destroy_some_old(std::size_t at_least, bool for_readers);
   /// Between two batches: holds on to nothing of the database.
   void release() { index_.reset(); }
   /// Right after opening.
@@ -119,6 +121,7 @@ class Overlay final : public KeyView {
   std::shared_ptr<Generation> now_ = std::make_shared<Generation>();
   std::shared_ptr<Generation> before_;  // null: none, or all keys were erased since
   OldGenerations old_;                  // what is left of those before that one
+  bool old_is_valid_ = false;           // all that changed since the newest of them is in now_ and before_
   KeyMemory earlier_;                   // of the generations before that one
 
   /// The earliest deadline of the database's index that this generation does not remove; 0: none. Below it

@@ -37,6 +37,8 @@ class RecordCache {
            std::string_view payload) {
     shard(hash).put(hash, key, &meta, payload);
   }
+  /// For a record that nobody has asked for yet. False where it would take the room of those that were.
+  bool has_room_to_spare(std::uint64_t hash) const { return shard(hash).has_room_to_spare(); }
   void put_absent(std::uint64_t hash, std::string_view key) { shard(hash).put(hash, key, nullptr, {}); }
   /// The key has changed, or will.
   void forget(std::uint64_t hash, std::string_view key) { shard(hash).forget(hash, key); }
@@ -62,6 +64,7 @@ class RecordCache {
              std::string_view payload);
     void forget(std::uint64_t hash, std::string_view key);
     std::uint64_t bytes() const { return lines_.size() * kLineBytes + content_bytes_; }
+    bool has_room_to_spare() const { return bytes() < most_bytes_ / 4 * 3; }
     /// What is in it goes into the one that is returned.
     Shard clear() { return std::exchange(*this, Shard(most_bytes_)); }
 

@@ -148,6 +148,69 @@ TEST_F(Prompt, WhatTheDatabaseStillHasOfAChangedKeyIsNotTakenForTheKey) {
   EXPECT_EQ(read("GET a"), "\"new\"");
 }
 
+/// Keys key0 to key39 of a generation that has just become old; nothing of it is destroyed yet.
+class LeavingGeneration : public Prompt {
+ protected:
+  void SetUp() override {
+    Prompt::SetUp();
+    std::string all = "MSET";
+    for (int i = 0; i < 40; ++i) all += " key" + std::to_string(i) + " old";
+    write(all);
+    ASSERT_TRUE(machine->flush().has_value());
+    write("MSET key37 younger other 1");
+    ASSERT_TRUE(machine->flush().has_value());
+  }
+  void go_on() {
+    for (int i = 0; i < 20; ++i) write("INCR counter");
+  }
+  void forget_generations() {
+    for (int i = 0; i < 3; ++i) {
+      go_on();
+      ASSERT_TRUE(machine->flush().has_value());
+    }
+  }
+};
+
+TEST_F(LeavingGeneration, ItsRecordsStayInMemoryOnANodeThatIsRead) {
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(read_at_once("GET other"), "\"1\"");
+  EXPECT_EQ(read_at_once("GET key39"), "\"old\"");
+}
+
+TEST_F(LeavingGeneration, ItsRecordsGoOnANodeThatIsNeverRead) {
+  write("SET counter 0");
+  go_on();
+  EXPECT_EQ(read_at_once("GET key39"), "-");
+}
+
+TEST_F(LeavingGeneration, WhatChangedSinceDoesNotComeBack) {
+  read("GET other");
+  write("SET key38 youngest");
+  write("DEL key39");
+  forget_generations();
+  EXPECT_EQ(read("MGET key36 key37 key38 key39"), "[\"old\", \"younger\", \"youngest\", (nil)]");
+}
+
+TEST_F(LeavingGeneration, NothingComesBackAfterFlushall) {
+  read("GET other");
+  write("FLUSHALL");
+  ASSERT_TRUE(machine->flush().has_value());
+  forget_generations();
+  EXPECT_EQ(read("GET key39"), "(nil)");
+}
+
+TEST_F(LeavingGeneration, NothingComesBackThatALaterOldGenerationChanged) {
+  read("GET other");
+  for (int i = 0; i < 2; ++i) {
+    write("INCR counter");
+    ASSERT_TRUE(machine->flush().has_value());
+  }
+  write("INCR counter");
+  for (int i = 0; i < 10; ++i) {
+    write("INCR counter");
+    EXPECT_EQ(read("GET key37"), "\"younger\"");
+  }
+}
+
 TEST_F(Prompt, AFullGenerationIsLeftToTheOwner) {
   Machine small(folder.path("small"), 256u << 10, three_nodes(), 8000);
   int at_once = 0;
