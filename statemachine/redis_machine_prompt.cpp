@@ -130,7 +130,9 @@ std::optional<AnsweredAtOnce> RedisMachine::query_at_once(const std::vector<Stat
     at_once.answers.reserve(queries.size());
     for (std::size_t i = 0; i < queries.size(); ++i)
       at_once.answers.push_back(impl.answer(queries[i], requests[i]));
-    for (const auto& request : requests) impl.destroy_some_old(request);
+    // No more than a batch of writes: what is destroyed may be long, whatever was asked for.
+    for (std::size_t i = 0; i < std::min(requests.size(), kMostEntries); ++i)
+      impl.destroy_some_old(requests[i]);
     return at_once;
   });
   return done ? std::optional(std::move(*done)) : std::nullopt;

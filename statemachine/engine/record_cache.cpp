@@ -117,8 +117,11 @@ std::size_t RecordCache::Shard::place_for(std::uint64_t hash) {
 bool RecordCache::Shard::grow() {
   if (bytes() + lines_.size() * kLineBytes > most_bytes_)
     return false;
-  const auto hashes = std::exchange(hashes_, std::vector<std::uint64_t>(2 * hashes_.size()));
-  auto lines = std::exchange(lines_, std::vector<Line>(2 * lines_.size()));
+  std::vector<std::uint64_t> hashes(2 * hashes_.size());
+  std::vector<Line> lines(2 * lines_.size());
+  // From here on nothing fails. These two are the old ones then.
+  hashes.swap(hashes_);
+  lines.swap(lines_);
   for (std::size_t i = 0; i < lines.size(); ++i) {
     if (!lines[i].used)
       continue;

@@ -37,7 +37,8 @@ class RecordCache {
            std::string_view payload) {
     shard(hash).put(hash, key, &meta, payload);
   }
-  /// For a record that nobody has asked for yet. False where it would take the room of those that were.
+  /// For a record that nobody has asked for yet: three quarters of the bytes are not used up. put() may still
+  /// throw out another one, where all lines of a set are taken.
   bool has_room_to_spare(std::uint64_t hash) const { return shard(hash).has_room_to_spare(); }
   void put_absent(std::uint64_t hash, std::string_view key) { shard(hash).put(hash, key, nullptr, {}); }
   /// The key has changed, or will.

@@ -211,6 +211,21 @@ TEST_F(LeavingGeneration, NothingComesBackThatALaterOldGenerationChanged) {
   }
 }
 
+TEST_F(Prompt, ManyReadsDestroyNoMoreOfAnOldGenerationThanABatchOfWrites) {
+  std::string all = "MSET";
+  for (int i = 0; i < 200; ++i) all += " key" + std::to_string(i) + " old";
+  write(all);
+  ASSERT_TRUE(machine->flush().has_value());
+  write("SET other 1");
+  ASSERT_TRUE(machine->flush().has_value());
+  const std::vector<StateQuery> queries(
+      256, {0, machine.now_ms, encode_request({command_of(words_of("GET other"))})});
+  ASSERT_TRUE(machine->query_at_once(queries).has_value());
+  EXPECT_EQ(read_at_once("GET key199"), "-") << "what is destroyed goes to the cache";
+  ASSERT_TRUE(machine->query_at_once(queries).has_value());
+  EXPECT_EQ(read_at_once("GET key199"), "\"old\"");
+}
+
 TEST_F(Prompt, AFullGenerationIsLeftToTheOwner) {
   Machine small(folder.path("small"), 256u << 10, three_nodes(), 8000);
   int at_once = 0;
