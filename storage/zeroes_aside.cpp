@@ -13,6 +13,9 @@ namespace kiwi::storage {
 
 namespace {
 constexpr std::size_t kPieceBytes = 128u << 10;
+/// Zeroes are written for so many appends at a time. More make the syncs behind them slow, those of other
+/// files too; with fewer too many syncs find a new size of the file (docs/experiments.md).
+constexpr std::uint64_t kAppendsAhead = 16;
 alignas(ZeroesAside::kMostAlignment) constexpr std::array<char, kPieceBytes> kZeroes{};
 }  // namespace
 
@@ -34,8 +37,7 @@ struct ZeroesAside::Work {
       status = file->PositionedAppend(rocksdb::Slice(kZeroes.data(), piece), at, {}, nullptr);
       at += piece;
     }
-    // Once: the syncs of records meanwhile have brought most of it to the disk already.
-    if (status.ok())
+    if (status.ok() && with_sync)
       status = syncs.run([&] { return file->Sync({}, nullptr); });
     const std::lock_guard lock(mutex);
     // No room, say: that is for whoever needs it. They try themselves.
@@ -50,6 +52,7 @@ struct ZeroesAside::Work {
   std::condition_variable done;
   State state = State::idle;
   std::uint64_t from = 0, to = 0;  // changed while idle only
+  bool with_sync = false;          // the same
   std::uint64_t zeroed_to = 0;     // 0: nothing yet
   AsideSyncs syncs;
 };
@@ -64,6 +67,7 @@ ZeroesAside::ZeroesAside(std::unique_ptr<rocksdb::FSWritableFile> file, RunAside
 ZeroesAside::~ZeroesAside() { stop(); }
 
 std::uint64_t ZeroesAside::reach(std::uint64_t end, std::uint64_t to) {
+  const auto appended = end - std::min(end, std::exchange(last_end_, end));
   if (to >= end + stretch_bytes_ / 2)
     return to;
   std::unique_lock lock(work_->mutex);
@@ -76,9 +80,13 @@ std::uint64_t ZeroesAside::reach(std::uint64_t end, std::uint64_t to) {
     return to;
   to = std::max(to, work_->zeroed_to);
   work_->zeroed_to = 0;
-  if (end <= to && to % stretch_bytes_ == 0 && to < end + stretch_bytes_ / 2) {
+  const auto piece = std::min<std::uint64_t>(kPieceBytes, stretch_bytes_);
+  if (end <= to && to % piece == 0 && to < end + stretch_bytes_ / 2) {
+    const auto wanted = std::clamp(kAppendsAhead * appended, piece, stretch_bytes_);
     work_->from = to;
-    work_->to = to + stretch_bytes_;
+    work_->to = to + wanted / piece * piece;
+    // Once a stretch: the syncs of records bring what is in between to the disk.
+    work_->with_sync = work_->to / stretch_bytes_ > to / stretch_bytes_;
     work_->state = Work::State::asked;
     lock.unlock();
     run_([work = work_] { work->write(); });

@@ -28,8 +28,8 @@ class ZeroesAside {
   ZeroesAside& operator=(const ZeroesAside&) = delete;
 
   /// Before an append that ends at `end`, when zeroes lie up to `to`: up to where they lie now. When less
-  /// than half a stretch is left, the next one is begun. What is below `end` is not waited for unless it is
-  /// being written; the caller writes it.
+  /// than half a stretch is left, more are begun: enough for some appends like this one, a stretch at most.
+  /// What is below `end` is not waited for unless it is being written; the caller writes it.
   std::uint64_t reach(std::uint64_t end, std::uint64_t to);
   /// As AsideSyncs::failure(). Nothing is written after a sync that failed.
   rocksdb::IOStatus failure() const;
@@ -41,6 +41,7 @@ class ZeroesAside {
   std::shared_ptr<Work> work_;  // shared with the job
   RunAside run_;
   std::uint64_t stretch_bytes_;
+  std::uint64_t last_end_ = 0;  // of the append before
 };
 
 }  // namespace kiwi::storage

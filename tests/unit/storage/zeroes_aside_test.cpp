@@ -104,6 +104,20 @@ TEST_F(ZeroesAsideTest, TheNextStretchIsThereBeforeItIsNeeded) {
   EXPECT_EQ(seen->synced_to, 3 * kStretch);
 }
 
+TEST_F(ZeroesAsideTest, ShortAppendsGetTheirZeroesALittleAtATime) {
+  int syncs = 0;
+  seen->before_sync = [&] { ++syncs; };
+  std::uint64_t to = kStretch;
+  for (std::uint64_t end = 8000; end < 4 * kStretch; end += 8000) {
+    const auto before = std::exchange(to, aside.reach(end, to));
+    ASSERT_LE(to - before, kStretch / 8);
+    ASSERT_GE(to, end + kStretch / 4) << "in time";
+    ASSERT_LE(to, std::max(kStretch, seen->to));
+    work();
+  }
+  EXPECT_EQ(syncs, 3) << "one for each stretch";
+}
+
 TEST_F(ZeroesAsideTest, WhoNeedsThemBeforeTheWorkBeganWritesThemHimself) {
   aside.reach(600'000, kStretch);
   EXPECT_EQ(aside.reach(kStretch + 1, kStretch), kStretch);
