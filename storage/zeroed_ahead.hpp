@@ -5,7 +5,7 @@
 // An append that makes a file longer costs three waits at its sync on common file systems: the data, the
 // journal (the new size, the new blocks), the flush; and the syncs of all files of that file system queue for
 // the one journal. Bytes that are written over zeroes which lie on the disk already change nothing but
-// themselves. So before a file gets to the end of its zeroes, the next stretch of them is written; at the
+// themselves. So before a file gets to the end of its zeroes, up to a stretch more is written; at the
 // latest with the record that needs it, whose sync then pays for the size (docs/experiments.md has the
 // figures).
 //

@@ -1,8 +1,8 @@
 #pragma once
 
-// The next stretch of zeroes of a write-ahead-log file (zeroed_ahead.hpp), written by another thread before
-// it is needed: whoever syncs a record then hardly ever waits for a megabyte of zeroes and for the file's new
-// size. It writes past the page cache, in small pieces, so that the syncs of others fit in between.
+// The next zeroes of a write-ahead-log file (zeroed_ahead.hpp), written by another thread before they are
+// needed: whoever syncs a record then hardly ever waits for a megabyte of zeroes. It writes past the page
+// cache, in small pieces, so that the syncs of others fit in between.
 
 #include <rocksdb/file_system.h>
 

@@ -285,6 +285,8 @@ bool SegmentLog::is_plain(std::uint64_t bytes) const {
   }
   const auto begin = file_->end();
   const auto end = begin + bytes + kAtMostBesides;
+  // Zeroes that are written aside may end between two of these places. Only where that thread is half a
+  // stretch late does a plain write meet their end, and it then writes less than a stretch of them.
   return begin / kZeroedAheadBytes == end / kZeroedAheadBytes && end < options_.segment_bytes;
 }
 
