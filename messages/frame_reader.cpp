@@ -16,8 +16,9 @@ Decoded<void> FrameReader::fail(DecodeError error) {
 void FrameReader::append_to_body(std::string_view part) {
   const std::size_t needed = body_bytes_ + part.size();
   if (needed > body_capacity_) {
-    const std::size_t capacity =
-        std::min<std::size_t>(std::max(needed, 2 * body_capacity_), header_.body_bytes);
+    // Most frames then get their memory once, and are not copied again.
+    constexpr std::size_t kTimesWhatCame = 4;
+    const std::size_t capacity = std::min<std::size_t>(kTimesWhatCame * needed, header_.body_bytes);
     auto larger = std::make_shared_for_overwrite<char[]>(capacity);
     if (body_bytes_ > 0)
       std::memcpy(larger.get(), body_.get(), body_bytes_);

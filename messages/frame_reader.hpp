@@ -1,7 +1,7 @@
 #pragma once
 
 // Cuts the byte stream of one peer connection into frames (codec.hpp). Bounded: it holds at most one
-// incomplete frame, and allocates for bytes that came, not for the length that a header claims.
+// incomplete frame, and allocates at most four times the bytes that came, whatever length a header claims.
 
 #include <cstddef>
 #include <cstdint>
