@@ -141,7 +141,8 @@ bool SegmentFiles::is_worth_keeping(const std::string& path) const {
   std::uint64_t bytes = 0, room = 0;
   const auto files = env_.GetFileSystem();
   return files->GetFileSize(path, {}, &bytes, nullptr).ok() && bytes >= kLeastBytes && bytes <= kMostBytes &&
-         files->GetFreeSpace(path, {}, &room, nullptr).ok() && room / kRoomInFiles >= bytes;
+         files->GetFreeSpace(path, {}, &room, nullptr).ok() &&
+         room / bytes >= kRoomInFiles + kRoomInFilesPerSpare * spares_.size();
 }
 
 }  // namespace kiwi::storage

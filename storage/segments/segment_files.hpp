@@ -50,13 +50,15 @@ class SegmentFile {
 
 class SegmentFiles {
  public:
-  /// So many are kept.
-  static constexpr std::size_t kMostSpares = 8;
-  /// A file of another size is not worth keeping; nor is any when less room is left on the disk than so many
-  /// of them would take.
+  /// So many are kept: all that one purge releases, with a node's default options. A file is made only when
+  /// none is kept, so the log never takes more room for them than it did before a purge.
+  static constexpr std::size_t kMostSpares = 16;
+  /// A file of another size is not worth keeping; nor is one when less room is left on the disk than so
+  /// many of them would take, and so many more for each that is kept already.
   static constexpr std::uint64_t kLeastBytes = 4u << 10;
   static constexpr std::uint64_t kMostBytes = 96u << 20;
   static constexpr std::uint64_t kRoomInFiles = 16;
+  static constexpr std::uint64_t kRoomInFilesPerSpare = 4;
 
   /// `env` must outlive it.
   SegmentFiles(rocksdb::Env& env, std::string dir) : env_(env), dir_(std::move(dir)) {}

@@ -87,16 +87,16 @@ TEST(LogSpaceTest, AResetGivesTheWholeOldLogBack) {
   {
     Opened opened(options);
     ASSERT_TRUE(opened) << why(opened.error);
-    while (index < 800'000) {
+    while (index < 1'200'000) {
       ASSERT_TRUE(opened->write({group_from(index + 1)}));
       index += kGroup;
     }
-    EXPECT_GT(opened->disk_bytes(), 240 * kMiB);
-    ASSERT_TRUE(opened->write({reset(7, 1'000'000)}));
+    EXPECT_GT(opened->disk_bytes(), 380 * kMiB);
+    ASSERT_TRUE(opened->write({reset(7, 2'000'000)}));
     // The newest segment of 16 MiB, and those that are kept to be written over.
     constexpr auto kMostLeft = (SegmentFiles::kMostSpares + 2) * 17 * kMiB;
     EXPECT_LT(opened->disk_bytes(), kMostLeft);
-    index = 1'000'000;
+    index = 2'000'000;
     for (int i = 0; i < 800; ++i) {
       ASSERT_TRUE(opened->write({group_from(index + 1), purge(index)}));
       index += kGroup;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "storage/segments/segment_files.hpp"
 #include "tests/unit/storage/sim_node.hpp"
 
 namespace kiwi::storage {
@@ -78,6 +79,26 @@ TEST_F(LogSegmentsTest, AMissingOneIsDamage) {
     EXPECT_FALSE(node.open());
     EXPECT_EQ(node.opened->error.kind, StorageKind::corruption);
   }
+}
+
+/// Of more segments of about 5 KiB than are ever kept, once all are purged with so much room left.
+std::size_t segments_kept_with(std::uint64_t room_bytes) {
+  Node node;
+  EXPECT_TRUE(node.create() && node.open());
+  for (std::uint64_t i = 1; i <= 100; ++i) {
+    EXPECT_TRUE(node.store().write({append({entry(i, 1, std::string(1000, 'x'))})}));
+  }
+  node.machine.fs->set_capacity(node.machine.disk.size() + room_bytes);
+  EXPECT_TRUE(node.store().write({bind(2, 2), purge(100)}));
+  return std::ranges::count_if(node.machine.disk.after_kill().files(), [](const auto& file) {
+    return file.first.find("/free-") != std::string::npos;
+  });
+}
+
+TEST(LogOfManySegments, TheLessRoomTheDiskHasTheFewerAreKeptToBeWrittenOver) {
+  EXPECT_EQ(segments_kept_with(1u << 20), SegmentFiles::kMostSpares);
+  EXPECT_THAT(segments_kept_with(100u << 10),
+              ::testing::AllOf(::testing::Gt(1u), ::testing::Lt(SegmentFiles::kMostSpares)));
 }
 
 TEST(LogOfManySegments, WhatIsKeptToBeWrittenOverIsNeverTakenForTheLog) {
