@@ -19,6 +19,7 @@ kiwi_library(statemachine
     commands/text.cpp
     data_format.cpp
     digest.cpp
+    engine/block_size.cpp
     engine/key_cursor.cpp
     engine/new_table.cpp
     engine/old_generations.cpp

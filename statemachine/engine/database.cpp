@@ -11,6 +11,7 @@
 #include "rocksdb/listener.h"
 #include "rocksdb/table.h"
 #include "rocksdb/write_batch.h"
+#include "statemachine/engine/block_size.hpp"
 #include "statemachine/engine/new_table.hpp"
 #include "statemachine/engine/storage_failure.hpp"
 #include "storage/database_env.hpp"
@@ -103,6 +104,7 @@ rocksdb::Options rocksdb_options(const DatabaseOptions& options, const std::shar
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = cache;
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+  table.flush_block_policy_factory = blocks_sized_by_rows();
   o.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   if (options.simulated) {
     o.info_log = std::make_shared<storage::NoInfoLog>();
@@ -290,7 +292,7 @@ void Database::write_table(const std::function<void(RowSink&)>& give, Index appl
   std::uint64_t rows = 0;
   db_->GetIntProperty(rocksdb::DB::Properties::kNumEntriesActiveMemTable, &rows);
   KIWI_ASSERT(rows == 0, "a table joins when all before it is durable");
-  NewTable table(*db_, options_.dir);
+  NewTable table(*db_, options_.dir, compression_);
   give(table);
   tell(applied);
   if (auto status = table.join(); !status.ok())

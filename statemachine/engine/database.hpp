@@ -19,6 +19,7 @@
 #include "messages/storage_error.hpp"
 #include "rocksdb/db.h"
 #include "rocksdb/options.h"
+#include "statemachine/engine/compression_choice.hpp"
 #include "statemachine/engine/row_sink.hpp"
 #include "storage/job_pace.hpp"
 #include "storage/table_scrub.hpp"
@@ -123,6 +124,7 @@ class Database {
   std::optional<storage::TableScrub> scrub_;
   rocksdb::WriteOptions write_options_;
   rocksdb::ReadOptions read_options_;
+  CompressionChoice compression_;   // of write_table()
   mutable std::mutex marks_mutex_;  // of the next two: writes come from another thread than the rest
   /// (sequence number of RocksDB, applied index after it), oldest first, not yet known to be durable. Thinned
   /// out when long: durable() may then be a little low, never high.

@@ -8,8 +8,9 @@
 
 namespace kiwi {
 namespace {
-constexpr std::size_t kCacheLineBytes = 64;
-}
+constexpr std::size_t kRowsAhead = 4;
+constexpr std::size_t kPayloadBytesAhead = 256;  // the CPU sees by itself how it goes on
+}  // namespace
 
 const Generation::Entry* Generation::any_with(std::uint64_t hash) const {
   const auto& shard = shard_of(hash);
@@ -24,9 +25,7 @@ bool Generation::fetch_entry(std::uint64_t hash) const {
   const auto* entry = any_with(hash);
   if (entry == nullptr)
     return false;
-  const auto* begin = reinterpret_cast<const char*>(entry);
-  for (std::size_t at = 0; at < sizeof(Entry); at += kCacheLineBytes) __builtin_prefetch(begin + at);
-  __builtin_prefetch(begin + sizeof(Entry) - 1);  // it need not begin where a line does
+  prefetch_bytes(entry, sizeof(Entry));
   return true;
 }
 
@@ -76,14 +75,17 @@ void Generation::Shard::put(const Place& place) {
 }
 
 std::vector<const Generation::Entry*> Generation::changed_in_order(std::uint64_t from_hash) const {
-  std::vector<const Entry*> ordered;
-  ordered.reserve(changed.size());
-  for (const auto* entry : changed)
+  // With copies of the hashes: else each comparison waits for memory.
+  std::vector<Place> places;
+  places.reserve(changed.size());
+  for (auto* entry : changed)
     if (entry->hash >= from_hash)
-      ordered.push_back(entry);
-  std::sort(ordered.begin(), ordered.end(), [](const auto* a, const auto* b) {
-    return std::tie(a->hash, a->key) < std::tie(b->hash, b->key);
+      places.push_back({entry->hash, entry});
+  std::sort(places.begin(), places.end(), [](const Place& a, const Place& b) {
+    return std::tie(a.hash, a.entry->key) < std::tie(b.hash, b.entry->key);
   });
+  std::vector<const Entry*> ordered(places.size());
+  std::ranges::transform(places, ordered.begin(), &Place::entry);
   return ordered;
 }
 
@@ -98,7 +100,18 @@ void Generation::collect(RowSink& rows) const {
       ++in;
     }
   }
-  for (const auto* entry : changed_in_order(0)) {
+  const auto ordered = changed_in_order(0);
+  for (std::size_t i = 0; i < ordered.size(); ++i) {
+    // In this order they lie anywhere in memory.
+    if (i + 2 * kRowsAhead < ordered.size())
+      prefetch_bytes(ordered[i + 2 * kRowsAhead], sizeof(Entry));
+    if (i + kRowsAhead < ordered.size()) {
+      const auto& next = *ordered[i + kRowsAhead];
+      const auto payload = next.slot.record.payload.view().substr(0, kPayloadBytesAhead);
+      __builtin_prefetch(next.key.data());
+      prefetch_bytes(payload.data(), payload.size());
+    }
+    const auto* entry = ordered[i];
     const auto& s = entry->slot;
     if (!s.present && !s.in_database)
       continue;

@@ -5,6 +5,7 @@
 #include "messages/assert.hpp"
 #include "messages/fault_points.hpp"
 #include "statemachine/engine/key_cursor.hpp"
+#include "statemachine/engine/own_copy.hpp"
 #include "statemachine/engine/storage_failure.hpp"
 
 namespace kiwi {
@@ -214,9 +215,9 @@ void Overlay::put(std::string_view key, Record record) {
     now_->bytes -= std::min<std::uint64_t>(now_->bytes, s.record.payload.size());
   s.present = true;
   s.has_payload = true;
-  s.record = std::move(record);
+  s.record.meta = record.meta;
   // A window into an entry would keep the buffer of a whole batch alive for as long as this generation.
-  s.record.payload = Bytes::copy_of(s.record.payload.view());
+  assign_own_copy(s.record.payload, record.payload);
   s.record.meta.written_ms = state_.clock_ms;
   s.record.meta.payload_bytes = s.record.payload.size();
   now_->bytes += s.record.payload.size();

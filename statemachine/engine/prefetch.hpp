@@ -21,4 +21,14 @@ namespace kiwi {
   __builtin_prefetch(begin + value.size() + kControlBlockBytes - 1);
 }
 
+/// Asks the CPU for each line of its cache that these bytes touch.
+[[gnu::always_inline]] inline void prefetch_bytes(const void* memory, std::size_t bytes) {
+  constexpr std::size_t kCacheLineBytes = 64;
+  if (bytes == 0)
+    return;
+  const auto* begin = static_cast<const char*>(memory);
+  for (std::size_t at = 0; at < bytes; at += kCacheLineBytes) __builtin_prefetch(begin + at);
+  __builtin_prefetch(begin + bytes - 1);  // they need not begin where a line does
+}
+
 }  // namespace kiwi

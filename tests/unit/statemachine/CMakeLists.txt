@@ -6,7 +6,9 @@ kiwi_test(statemachine_test
     key_memory_test.cpp
     keys_test.cpp
     machine_fixture.cpp
+    new_table_test.cpp
     open_test.cpp
+    own_copy_test.cpp
     prompt_test.cpp
     queries_test.cpp
     random_history.cpp

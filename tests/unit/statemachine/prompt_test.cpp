@@ -153,8 +153,11 @@ class LeavingGeneration : public Prompt {
  protected:
   void SetUp() override {
     Prompt::SetUp();
+    let_one_leave(40);
+  }
+  void let_one_leave(int keys) {
     std::string all = "MSET";
-    for (int i = 0; i < 40; ++i) all += " key" + std::to_string(i) + " old";
+    for (int i = 0; i < keys; ++i) all += " key" + std::to_string(i) + " old";
     write(all);
     ASSERT_TRUE(machine->flush().has_value());
     write("MSET key37 younger other 1");
@@ -178,6 +181,15 @@ TEST_F(LeavingGeneration, ItsRecordsStayInMemoryOnANodeThatIsRead) {
 
 TEST_F(LeavingGeneration, ItsRecordsGoOnANodeThatIsNeverRead) {
   write("SET counter 0");
+  go_on();
+  EXPECT_EQ(read_at_once("GET key39"), "-");
+}
+
+TEST_F(LeavingGeneration, ItsRecordsGoOnANodeThatIsHardlyEverRead) {
+  for (int i = 0; i < 50; ++i) go_on();
+  read("GET other");
+  let_one_leave(40);
+  write("SET counter 0");  // else INCR would bring a block of the table to memory
   go_on();
   EXPECT_EQ(read_at_once("GET key39"), "-");
 }
@@ -211,13 +223,10 @@ TEST_F(LeavingGeneration, NothingComesBackThatALaterOldGenerationChanged) {
   }
 }
 
-TEST_F(Prompt, ManyReadsDestroyNoMoreOfAnOldGenerationThanABatchOfWrites) {
-  std::string all = "MSET";
-  for (int i = 0; i < 200; ++i) all += " key" + std::to_string(i) + " old";
-  write(all);
-  ASSERT_TRUE(machine->flush().has_value());
-  write("SET other 1");
-  ASSERT_TRUE(machine->flush().has_value());
+TEST_F(LeavingGeneration, ManyReadsDestroyNoMoreOfItThanABatchOfWrites) {
+  forget_generations();
+  go_on();
+  let_one_leave(200);
   const std::vector<StateQuery> queries(
       256, {0, machine.now_ms, encode_request({command_of(words_of("GET other"))})});
   ASSERT_TRUE(machine->query_at_once(queries).has_value());

@@ -1,0 +1,30 @@
+#pragma once
+
+// A payload that a generation keeps, in memory of its own.
+
+#include <algorithm>
+#include <memory>
+#include <string_view>
+
+#include "messages/bytes.hpp"
+
+namespace kiwi {
+
+/// As `copy = Bytes::copy_of(bytes.view())`. Where the sizes are equal and nobody shares `copy`, its memory
+/// is used again: to free and to allocate 1 KiB costs more than to copy it. Requires `copy` to be empty or
+/// to lie in memory that was not made const, as that of Bytes::copy_of, and that no other thread makes a
+/// Bytes of it meanwhile, unless it has one.
+inline void assign_own_copy(Bytes& copy, const Bytes& bytes) {
+  if (copy.size() == bytes.size() && &copy != &bytes) {
+    // use_count() orders nothing. To let go of a share does: behind all that other threads read through
+    // theirs before they let go.
+    if (copy.owner().use_count() == 1) {
+      std::shared_ptr<const void>(copy.owner()).reset();
+      std::ranges::copy(bytes.view(), const_cast<char*>(copy.view().data()));
+      return;
+    }
+  }
+  copy = Bytes::copy_of(bytes.view());
+}
+
+}  // namespace kiwi
