@@ -8,7 +8,8 @@
               [--only open-loop|full-load] [--output FILE]
 
 The peak is the median of three runs of 5 s in a closed loop with the same connections, before. Beside the open loop the disk is
-watched (disk_stalls.py), to tell in which seconds it stood still. Nothing is taken out of the percentiles for that.
+watched (disk_stalls.py), to tell in which seconds it stood still, and the CPU (machine_speed.py), to tell in which it was slower than
+at the peak. Nothing is taken out of the percentiles for either.
 """
 import argparse
 import json
@@ -22,6 +23,7 @@ import time
 
 from disk_stalls import DiskWatch
 from grid.machine import StolenTime
+from machine_speed import SpeedWatch
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
@@ -31,6 +33,7 @@ from kiwi.cluster import Cluster  # noqa: E402
 
 PROGRAM = os.path.join(ROOT, "build", "bench", "kiwi-load")
 WARM_UP_S = 1
+SLOW = 1.25  # times as long for the same work: 60 % of the peak are then 75 %
 
 
 def load(port, options, seconds, *flags):
@@ -93,16 +96,24 @@ def late_beside(stalls, late):
     return sum(count for second, count in enumerate(late) if second in seconds)
 
 
+def late_while_slow(slowness, late):
+    """`slowness`: of each second, beside that at the peak."""
+    slow = [second for second, times in enumerate(slowness[WARM_UP_S:WARM_UP_S + len(late)]) if times > SLOW]
+    return (f"the same work took {min(slowness):.2f} to {max(slowness):.2f} times as long as at the peak, more than {SLOW} times in "
+            f"{len(slow)} seconds with {sum(late[second] for second in slow):,} late answers")
+
+
 def open_loop(options, say):
     seconds = 60 * options.minutes
     with Cluster(3) as cluster:
         leader = cluster.wait_leader()
         set_many(leader.redis_port, (f"old:{number}" for number in range(options.keys)))
-        rate = options.share * peak(leader.redis_port, options)
+        with SpeedWatch() as at_peak:
+            rate = options.share * peak(leader.redis_port, options)
         term, purged = elections(cluster), int(leader.info()["raft_log_purged_index"])
         print(f"open loop: {rate:,.0f}/s for {options.minutes:g} min", file=sys.stderr, flush=True)
         stolen = StolenTime()
-        with DiskWatch(cluster.folder) as disk:
+        with DiskWatch(cluster.folder) as disk, SpeedWatch() as speed:
             # Twice as deep as the rate needs at 100 ms: who falls behind is seen as latency, not as fewer commands.
             clients = load(leader.redis_port, options, seconds, "--rate", str(rate), "--pipeline", "1000")
             story = away_and_back(cluster, leader, seconds, options.away)
@@ -115,6 +126,7 @@ def open_loop(options, say):
             f"longest {latency['max'] / 1000:.0f} ms, later than 20 ms {sum(late):,} in {sum(n > 0 for n in late)} of the seconds "
             f"(most: {worst_seconds(late)}); "
             f"the disk: {disk.summary()}, {late_beside(disk.stalls, late):,} late answers in those seconds; "
+            f"the CPU: {late_while_slow(speed.slowness(at_peak.median_us()), late)}; "
             f"{stolen.share():.1%} of the cores' time stolen | "
             f"{latency['count']:,} SETs, errors {seen['errors'] or 'none'}, never sent "
             f"{seen['behind']}, unanswered at the end {seen['unanswered']}; "
