@@ -12,19 +12,21 @@ import os
 import subprocess
 import sys
 import tempfile
-import threading
 import time
+
+from watch import Watch
 
 BLOCK_BYTES = 4096
 PAUSE_S = 0.02
 STALL_S = 0.02
 
 
-class DiskWatch:
+class DiskWatch(Watch):
     """`with DiskWatch(folder) as watch:` `watch.stalls` are the reads that took more than 20 ms, as (begin, end) in seconds since the
     block began. They do not say who held the disk up. A folder without direct reads is not watched."""
 
     def __init__(self, folder=None):
+        super().__init__()
         self.stalls = []
         with tempfile.NamedTemporaryFile(dir=folder) as file:
             file.write(os.urandom(BLOCK_BYTES))
@@ -34,16 +36,9 @@ class DiskWatch:
                 self._descriptor = os.open(file.name, os.O_RDONLY | os.O_DIRECT)
             except OSError:
                 self._descriptor = None
-        self._over = threading.Event()
-        self._thread = threading.Thread(target=self._watch)
-
-    def __enter__(self):
-        self._thread.start()
-        return self
 
     def __exit__(self, *_):
-        self._over.set()
-        self._thread.join()
+        super().__exit__()
         if self._descriptor is not None:
             os.close(self._descriptor)
 

@@ -9,28 +9,20 @@ steady.py watches the machine in the same way while it measures.
 import argparse
 import socket
 import statistics
-import threading
 import time
+
+from watch import Watch
 
 MESSAGES = 200
 SECONDS_AROUND = 2  # a second's figure is the median with so many before and behind it
 
 
-class SpeedWatch:
+class SpeedWatch(Watch):
     """`with SpeedWatch() as watch:` `watch.work_us` are the CPU times of the work, one for each second since the block began."""
 
     def __init__(self):
+        super().__init__()
         self.work_us = []
-        self._over = threading.Event()
-        self._thread = threading.Thread(target=self._watch)
-
-    def __enter__(self):
-        self._thread.start()
-        return self
-
-    def __exit__(self, *_):
-        self._over.set()
-        self._thread.join()
 
     def _watch(self):
         here, there = socket.socketpair()
