@@ -2,7 +2,7 @@
 
 // Whether a new table (new_table.hpp) is compressed. Values that are compressed or encrypted already get no
 // smaller, and to try is a fifth of the work of writing them. So after a table that gained little the next
-// ones are written as they are. Merges always try: this decides only about tables of level 0.
+// ones are written as they are. Merges always try: this holds until a table is merged.
 
 #include <cstdint>
 

@@ -15,16 +15,14 @@ namespace kiwi {
 /// to lie in memory that was not made const, as that of Bytes::copy_of, and that no other thread makes a
 /// Bytes of it meanwhile, unless it has one.
 inline void assign_own_copy(Bytes& copy, const Bytes& bytes) {
-  if (copy.size() == bytes.size() && &copy != &bytes) {
-    // use_count() orders nothing. To let go of a share does: behind all that other threads read through
-    // theirs before they let go.
-    if (copy.owner().use_count() == 1) {
-      std::shared_ptr<const void>(copy.owner()).reset();
-      std::ranges::copy(bytes.view(), const_cast<char*>(copy.view().data()));
-      return;
-    }
+  if (copy.size() != bytes.size() || &copy == &bytes || copy.owner().use_count() != 1) {
+    copy = Bytes::copy_of(bytes.view());
+    return;
   }
-  copy = Bytes::copy_of(bytes.view());
+  // use_count() orders nothing. To take a share and let it go does: the write below then comes after all
+  // that other threads read through theirs.
+  std::shared_ptr<const void>(copy.owner()).reset();
+  std::ranges::copy(bytes.view(), const_cast<char*>(copy.view().data()));
 }
 
 }  // namespace kiwi
