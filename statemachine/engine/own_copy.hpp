@@ -22,7 +22,8 @@ inline void assign_own_copy(Bytes& copy, const Bytes& bytes) {
   // use_count() orders nothing. To take a share and let it go does: the write below then comes after all
   // that other threads read through theirs.
   std::shared_ptr<const void>(copy.owner()).reset();
-  std::ranges::copy(bytes.view(), const_cast<char*>(copy.view().data()));
+  // Not std::ranges::copy, which GCC 12 does byte by byte here.
+  std::copy_n(bytes.view().data(), bytes.size(), const_cast<char*>(copy.view().data()));
 }
 
 }  // namespace kiwi
