@@ -127,15 +127,13 @@ Reply RedisMachine::Impl::apply_entry(const Entry& entry, const Decoded<ClientRe
   state.applied = entry.id;
   unwritten = true;
   ++totals.entries_applied;
+  demand.entry();
   return reply;
 }
 
 void RedisMachine::Impl::destroy_some_old(const Decoded<ClientRequest>& request) {
-  // A look now and then, to see that the node is alive, is not worth a cache full of records.
-  constexpr std::uint64_t kMostEntriesPerQuery = 1000;
-  const bool is_read = totals.queries > totals.entries_applied / kMostEntriesPerQuery;
   // As fast as an entry may fill the new generation: an MSET brings many keys.
-  overlay->destroy_some_old(request ? request->command.args.size() : 0, is_read);
+  overlay->destroy_some_old(request ? request->command.args.size() : 0, demand.is_read());
 }
 
 Result<ApplyResult> RedisMachine::apply(const std::vector<Entry>& entries) {
@@ -187,6 +185,7 @@ Reply RedisMachine::Impl::answer(const RedisCommand& command, ReadView& view, st
 
 StateAnswer RedisMachine::Impl::answer(const StateQuery& query, const Decoded<ClientRequest>& request) {
   ++totals.queries;
+  demand.query();
   StateAnswer answered;
   answered.token = query.token;
   if (!request) {

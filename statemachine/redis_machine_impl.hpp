@@ -14,6 +14,7 @@
 #include "statemachine/digest.hpp"
 #include "statemachine/engine/database.hpp"
 #include "statemachine/engine/overlay.hpp"
+#include "statemachine/engine/read_demand.hpp"
 #include "statemachine/engine/read_view.hpp"
 #include "statemachine/engine/write_back.hpp"
 #include "statemachine/redis_machine.hpp"
@@ -82,6 +83,7 @@ struct RedisMachine::Impl {
   std::optional<Digests> digests;
   ReadView::Counts counts;
   StateStats totals;  // the counters in it only
+  ReadDemand demand;
   std::optional<StorageError> failed;
   bool closing = false;                   // the destructor waits for write_back_for_others
   std::shared_ptr<WriteBack> write_back;  // null or over: nothing is on its way

@@ -12,6 +12,7 @@ kiwi_test(statemachine_test
     prompt_test.cpp
     queries_test.cpp
     random_history.cpp
+    read_demand_test.cpp
     record_cache_test.cpp
     replay_test.cpp
     simulated_test.cpp
