@@ -29,8 +29,9 @@ struct LogStatsRequest {
 /// How much may still be written to the disk; 0 and not `known` when the file system does not say.
 struct DiskSpaceRequest {
   static constexpr const char* name = "DiskSpaceRequest";
-  std::uint8_t unused = 0;
-  auto fields() { return std::tie(unused); }
+  /// With less free than this the log store gives back what it only keeps for speed.
+  std::uint64_t wanted_bytes = 0;
+  auto fields() { return std::tie(wanted_bytes); }
 };
 struct DiskSpace {
   static constexpr const char* name = "DiskSpace";

@@ -73,9 +73,12 @@ LogStoreFigures LogStoreState::figures() const {
   return f;
 }
 
-DiskSpace LogStoreState::space() const {
+DiskSpace LogStoreState::space(const DiskSpaceRequest& call) {
   const std::lock_guard turn(log->in_use);
   const auto bytes = log->directory ? log->directory->free_bytes() : std::nullopt;
+  // The next answer shows it: large files leave a disk in steps.
+  if (bytes && *bytes < call.wanted_bytes)
+    store().give_back_room(call.wanted_bytes - *bytes);
   return {bytes.has_value(), bytes.value_or(0)};
 }
 
@@ -118,7 +121,7 @@ LogStoreImpl::behavior_type log_store(LogStoreState::Self self, std::shared_ptr<
       [state](LogWrite& m) { return state->write(m); },
       [state](const LogRead& m) { return state->read(m); },
       [state](const LogStatsRequest&) { return state->figures(); },
-      [state](const DiskSpaceRequest&) { return state->space(); },
+      [state](const DiskSpaceRequest& m) { return state->space(m); },
       [state](const AdoptCluster& m) { return state->adopt(m); },
       [state](caf::flush_atom) { state->flush(); },
       [state](const ScrubSlice&) { state->scrub(); },

@@ -28,7 +28,7 @@ struct LogStoreState {
   caf::result<LogEntries> read(const LogRead& call);
   caf::result<ClusterId> adopt(const AdoptCluster& call);
   LogStoreFigures figures() const;
-  DiskSpace space() const;
+  DiskSpace space(const DiskSpaceRequest& call);
   /// Reads a slice and asks for the next. Damage ends the actor.
   void scrub();
   /// Answers what is still put aside (rule 12), then ends. Nothing of it was handed to the disk.

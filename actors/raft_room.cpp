@@ -26,7 +26,7 @@ void RaftState::ask_for_room() {
   asking_for_room = true;
   room_asked_at = last;
   room_asked_ticks = now_ticks;
-  self->request(storage, caf::infinite, DiskSpaceRequest{})
+  self->request(storage, caf::infinite, DiskSpaceRequest{room.comfortable_bytes()})
       .then([this](const DiskSpace& space) { disk_space(space); },
             [this](const caf::error&) { asking_for_room = false; });  // whoever wrote hears of the failure
 }

@@ -5,6 +5,7 @@
 
 #include "messages/cluster_id.hpp"
 #include "messages/fault_points.hpp"
+#include "storage/segments/spare_segments.hpp"
 #include "storage/snapshot_install.hpp"
 
 namespace kiwi {
@@ -96,6 +97,20 @@ Result<std::unique_ptr<StateMachine>> start_without_data(const OpenOptions& o, O
   return o.make_machine(o.dir + "/data", Membership{});
 }
 
+Result<void> require_room(const OpenOptions& o, const storage::DataDirectory& directory) {
+  auto room = directory.free_bytes();
+  if (room && *room < o.least_free_bytes) {
+    storage::remove_spare_segments(o.env, o.dir + "/log");
+    room = directory.free_bytes();
+  }
+  if (room && *room < o.least_free_bytes)
+    return tl::unexpected(StorageError{StorageSubject::identity, StorageVerb::open, StorageKind::no_space,
+                                       o.dir + ": " + std::to_string(*room) + " bytes are free, and " +
+                                           std::to_string(o.least_free_bytes) + " are needed",
+                                       StorageOutcome::not_written});
+  return {};
+}
+
 }  // namespace
 
 Result<OpenedReplica> open_replica(const OpenOptions& o) {
@@ -104,11 +119,8 @@ Result<OpenedReplica> open_replica(const OpenOptions& o) {
   if (!directory)
     return tl::unexpected(directory.error());
   opened.directory = std::move(*directory);
-  if (const auto room = opened.directory->free_bytes(); room && *room < o.least_free_bytes)
-    return tl::unexpected(StorageError{StorageSubject::identity, StorageVerb::open, StorageKind::no_space,
-                                       o.dir + ": " + std::to_string(*room) + " bytes are free, and " +
-                                           std::to_string(o.least_free_bytes) + " are needed",
-                                       StorageOutcome::not_written});
+  if (auto room = require_room(o, *opened.directory); !room)
+    return tl::unexpected(room.error());
   opened.dir = o.dir;
   opened.env = o.env;
   storage::LogStoreOptions log;

@@ -26,6 +26,9 @@ class RoomWatch {
   }
   DiskRoom room() const { return room_; }
   std::uint64_t reserve() const { return reserve_; }
+  /// With less free, room that is only held for speed is given back: early, so that no write is refused for
+  /// it.
+  std::uint64_t comfortable_bytes() const { return 2 * reserve_; }
 
  private:
   std::uint64_t reserve_;

@@ -32,6 +32,7 @@ kiwi_library(storage
     segments/record.cpp
     segments/segment_head.cpp
     segments/segment_reader.cpp
+    segments/spare_segments.cpp
     snapshot_files.cpp
     stepwise_removal.cpp
     storage_status.cpp

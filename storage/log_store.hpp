@@ -136,6 +136,10 @@ class LogStore {
   virtual Result<bool> scrub(std::uint64_t max_bytes) = 0;
   virtual const ScrubFigures& scrub_figures() const = 0;
 
+  /// Removes files that are no part of the log and only kept to be written over, until they make up so many
+  /// bytes or none is left.
+  virtual void give_back_room(std::uint64_t bytes) = 0;
+
   virtual LogId last() const = 0;
   virtual LogId purged() const = 0;
   virtual bool poisoned() const = 0;

@@ -137,6 +137,17 @@ void SegmentFiles::remove_kept() {
   }
 }
 
+void SegmentFiles::remove_spares(std::uint64_t bytes) {
+  for (std::uint64_t removed = 0; removed < bytes && !spares_.empty(); spares_.pop_back()) {
+    const auto path = path_of_spare(spares_.back());
+    std::uint64_t size = 0;
+    // One that stays is removed at the next opening.
+    if (env_.GetFileSize(path, &size).ok() && env_.DeleteFile(path).ok()) {
+      removed += size;
+    }
+  }
+}
+
 bool SegmentFiles::is_worth_keeping(const std::string& path) const {
   std::uint64_t bytes = 0, room = 0;
   const auto files = env_.GetFileSystem();

@@ -74,6 +74,8 @@ class SegmentFiles {
   void keep_released() { keeps_ = true; }
   /// Those that an earlier process kept.
   void remove_kept();
+  /// Of those that this one kept, until they make up so many bytes or none is left.
+  void remove_spares(std::uint64_t bytes);
 
   std::string path_of(std::uint64_t number) const { return dir_ + "/" + name_of_segment(number); }
 

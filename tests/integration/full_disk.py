@@ -3,8 +3,10 @@ data and opens it again by itself. Nothing acknowledged is lost, and nobody rest
 
 The disks are file systems in memory, so that they are small and fill at once; mounting them needs root."""
 import contextlib
+import glob
 import os
 import random
+import shutil
 import subprocess
 
 from kiwi import resp
@@ -116,6 +118,41 @@ def reserve_of_a_single_node(_):
             eventually(5.0, "writes are taken again", lambda: writes_again(node))
             expect_equal(info(node)["raft_disk_room"], "enough", "INFO")
             expect_equal(node.stop(), 0, "exit code")
+
+
+@contextlib.contextmanager
+def node_with_spare_segments():
+    """And its disk. 14 MiB or more of that are files that the log only keeps to write over."""
+    with Cluster(1, start=False, extra=("--disk-reserve", "16MiB", "--log-keep", "8MiB")) as cluster:
+        node = cluster.nodes[0]
+        with small_disk(cluster.folder, "disk", "400m") as disk:
+            node.dir = os.path.join(disk, "data")
+            cluster.start()
+
+            def writes_until_some_are_kept():
+                for _ in range(50):
+                    expect_equal(node.call("SET", "k", "v" * VALUE), "OK", "SET")
+                return len(glob.glob(os.path.join(node.dir, "log", "free-*"))) >= 8  # of 1.75 MiB each
+            eventually(60.0, "segments are kept", writes_until_some_are_kept)
+            yield node, disk
+            eventually(10.0, "writes are taken", lambda: writes_again(node))
+            expect_equal(node.call("STRLEN", "k"), VALUE, "what was written before")
+
+
+def spare_segments_make_room(_):
+    """Somebody else takes the disk below the reserve: the log gives them back, and nobody has to make room."""
+    with node_with_spare_segments() as (_, disk):
+        fill(disk, 12 << 20)
+        eventually(10.0, "they are given back", lambda: shutil.disk_usage(disk).free > 20 << 20)
+
+
+def spare_segments_do_not_keep_a_node_closed(_):
+    """The disk filled while the data was closed."""
+    with node_with_spare_segments() as (node, disk):
+        node.kill9()
+        fill(disk, 100_000)
+        node.start().wait_port()
+        os.remove(filler(disk))
 
 
 def full_without_a_reserve(_):
@@ -230,8 +267,8 @@ def no_room_anywhere(_):
 
 
 def main(options):
-    run_cases(options, [reserve_of_a_single_node, full_without_a_reserve, full_in_a_moment, leader_hands_over,
-                        no_room_anywhere])
+    run_cases(options, [reserve_of_a_single_node, spare_segments_make_room, spare_segments_do_not_keep_a_node_closed,
+                        full_without_a_reserve, full_in_a_moment, leader_hands_over, no_room_anywhere])
 
 
 if __name__ == "__main__":

@@ -81,24 +81,48 @@ TEST_F(LogSegmentsTest, AMissingOneIsDamage) {
   }
 }
 
-/// Of more segments of about 5 KiB than are ever kept, once all are purged with so much room left.
-std::size_t segments_kept_with(std::uint64_t room_bytes) {
-  Node node;
+std::size_t segments_kept(Node& node) {
+  return std::ranges::count_if(node.machine.disk.after_kill().files(), [](const auto& file) {
+    return file.first.find("/free-") != std::string::npos;
+  });
+}
+
+/// More segments of about 5 KiB than are ever kept, all purged with so much room left.
+void write_and_purge(Node& node, std::uint64_t room_bytes) {
   EXPECT_TRUE(node.create() && node.open());
   for (std::uint64_t i = 1; i <= 100; ++i) {
     EXPECT_TRUE(node.store().write({append({entry(i, 1, std::string(1000, 'x'))})}));
   }
   node.machine.fs->set_capacity(node.machine.disk.size() + room_bytes);
   EXPECT_TRUE(node.store().write({bind(2, 2), purge(100)}));
-  return std::ranges::count_if(node.machine.disk.after_kill().files(), [](const auto& file) {
-    return file.first.find("/free-") != std::string::npos;
-  });
+}
+
+std::size_t segments_kept_with(std::uint64_t room_bytes) {
+  Node node;
+  write_and_purge(node, room_bytes);
+  return segments_kept(node);
 }
 
 TEST(LogOfManySegments, TheLessRoomTheDiskHasTheFewerAreKeptToBeWrittenOver) {
   EXPECT_EQ(segments_kept_with(1u << 20), SegmentFiles::kMostSpares);
   EXPECT_THAT(segments_kept_with(100u << 10),
               ::testing::AllOf(::testing::Gt(1u), ::testing::Lt(SegmentFiles::kMostSpares)));
+}
+
+TEST(LogOfManySegments, OfWhatIsKeptAsMuchIsGivenBackAsIsAskedForAndNothingOfTheLog) {
+  Node node;
+  write_and_purge(node, 1u << 20);
+  ASSERT_TRUE(node.store().write({append({entry(101, 1, "stays")})}));
+  node.store().give_back_room(1);
+  EXPECT_EQ(segments_kept(node), SegmentFiles::kMostSpares - 1);
+  node.store().give_back_room(1u << 30);
+  EXPECT_EQ(segments_kept(node), 0u);
+  for (std::uint64_t i = 102; i <= 120; ++i) {
+    ASSERT_TRUE(node.store().write({append({entry(i, 1, std::string(1000, 'x'))})}));
+  }
+  Node later(node.machine.disk.after_power_failure());
+  ASSERT_TRUE(later.open()) << why(later.opened->error);
+  EXPECT_EQ(later.found().entries, 20u);
 }
 
 TEST(LogOfManySegments, WhatIsKeptToBeWrittenOverIsNeverTakenForTheLog) {
