@@ -46,7 +46,8 @@ Replica spawn_replica(caf::actor_system& system, OpenedReplica opened, ReplicaOp
   if (options.prompt_log)
     r.log_store = spawn_prompt_log(system, options.place, r.log_store, log, epoch, options.stages);
   const std::shared_ptr<StateMachine> machine = std::move(opened.machine);
-  r.state_machine = spawn_state_machine(system, mode, machine, epoch, options.scrub_bytes_per_second);
+  r.state_machine = spawn_state_machine(system, mode, machine, epoch, options.scrub_bytes_per_second,
+                                        options.on_background_thread);
   if (options.prompt_machine)
     r.state_machine = spawn_prompt_machine(system, options.place, r.state_machine, machine, epoch);
   SnapshotBuilderOptions snapshots;
@@ -54,6 +55,7 @@ Replica spawn_replica(caf::actor_system& system, OpenedReplica opened, ReplicaOp
   snapshots.env = opened.env;
   snapshots.rate = options.snapshot_bytes_per_second;
   snapshots.log = options.log;
+  snapshots.on_background_thread = options.on_background_thread;
   r.snapshot_builder = spawn_snapshot_builder(system, mode, std::move(builder), std::move(snapshots));
   r.adaptor = spawn_adaptor(system, r.log_store, r.state_machine, epoch);
   ReplicaStart start;

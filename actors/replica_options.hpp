@@ -59,6 +59,7 @@ struct ReplicaOptions {
   /// Needed with raft.lease: microseconds of a clock that nobody sets, and that goes on while the process or
   /// the machine sleeps. Its rate must be right within the bound of docs/reads.md.
   std::function<std::uint64_t()> steady_clock_us;
+  OnBackgroundThread on_background_thread;
   PeerFactory make_peer;
   /// Makes the actor that asks a cluster to take this node. Empty: RAFT.CLUSTER JOIN is refused.
   std::function<JoinActor()> make_joiner;

@@ -305,7 +305,7 @@ namespace {
 SnapshotBuilderImpl::behavior_type snapshot_builder(SnapshotBuilderState::Self self,
                                                     std::shared_ptr<std::unique_ptr<SnapshotBuilder>> builder,
                                                     const SnapshotBuilderOptions& options) {
-  name_own_thread(*self, "kiwi.snapshots");
+  name_background_thread(*self, "kiwi.snapshots", options.on_background_thread);
   auto* state = &self->state;
   self->set_exit_handler([state](const caf::exit_msg& m) { state->stop(m.reason); });
   state->start(std::move(*builder), options);

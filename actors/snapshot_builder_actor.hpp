@@ -38,6 +38,7 @@ struct SnapshotBuilderOptions {
   /// What an unfinished transfer left is kept for so long for the next one.
   std::uint64_t keep_incoming_ms = 3'600'000;
   std::shared_ptr<spdlog::logger> log;  // null: silent
+  OnBackgroundThread on_background_thread;
 };
 
 using PaceAtom = caf::atom_constant<caf::atom("pace")>;

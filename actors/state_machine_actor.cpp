@@ -178,8 +178,9 @@ struct Aside {
   static constexpr const char* name = "state-machine-aside";
 };
 
-AsideActor::behavior_type aside_worker(AsideActor::stateful_pointer<Aside> self) {
-  name_own_thread(*self, "kiwi.write-back");
+AsideActor::behavior_type aside_worker(AsideActor::stateful_pointer<Aside> self,
+                                       const OnBackgroundThread& tell) {
+  name_background_thread(*self, "kiwi.write-back", tell);
   return {[](const WorkAside& m) { m.work(); }};
 }
 
@@ -217,13 +218,15 @@ StateMachineImpl::behavior_type state_machine(StateMachineState::Self self,
 
 StateMachineActor spawn_state_machine(caf::actor_system& system, SpawnMode mode,
                                       std::shared_ptr<StateMachine> machine, std::uint64_t epoch,
-                                      std::uint64_t scrub_bytes_per_second) {
+                                      std::uint64_t scrub_bytes_per_second,
+                                      const OnBackgroundThread& on_background_thread) {
   const ScrubPace pace(scrub_bytes_per_second);
   auto box = std::make_shared<std::shared_ptr<StateMachine>>(std::move(machine));
   if (mode == SpawnMode::own_thread)
     return system.spawn<caf::detached>(state_machine, std::move(box), epoch, pace,
-                                       system.spawn<caf::detached>(aside_worker));
-  return system.spawn(state_machine, std::move(box), epoch, pace, system.spawn(aside_worker));
+                                       system.spawn<caf::detached>(aside_worker, on_background_thread));
+  return system.spawn(state_machine, std::move(box), epoch, pace,
+                      system.spawn(aside_worker, on_background_thread));
 }
 
 }  // namespace kiwi

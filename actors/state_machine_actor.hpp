@@ -52,6 +52,7 @@ struct StateMachineState {
 /// another thread.
 StateMachineActor spawn_state_machine(caf::actor_system& system, SpawnMode mode,
                                       std::shared_ptr<StateMachine> machine, std::uint64_t epoch,
-                                      std::uint64_t scrub_bytes_per_second = 0);
+                                      std::uint64_t scrub_bytes_per_second = 0,
+                                      const OnBackgroundThread& on_background_thread = {});
 
 }  // namespace kiwi

@@ -15,7 +15,7 @@ kiwi_library(node_commands
     commands/stopped_directory.cpp
   LINK kiwi::node_options kiwi::actors kiwi::statemachine nlohmann_json::nlohmann_json)
 kiwi_program(kiwi-node
-  SOURCES main.cpp descriptors.cpp heap.cpp process.cpp run_node.cpp version.cpp
+  SOURCES main.cpp background.cpp descriptors.cpp heap.cpp process.cpp run_node.cpp version.cpp
   LINK kiwi::node_commands kiwi::node_options kiwi::memory_limit kiwi::actors kiwi::statemachine)
 target_compile_definitions(kiwi-node PRIVATE KIWI_VERSION="${PROJECT_VERSION}")
 add_subdirectory(fault)

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "node/background.hpp"
 #include "node/commands/commands.hpp"
 #include "node/heap.hpp"
 #include "node/options.hpp"
@@ -19,5 +20,6 @@ int main(int argc, char** argv) {
     return options.error().exit_code;
   }
   kiwi::prepare_heap(argv);
+  kiwi::start_merge_threads(options->background_nice);
   return kiwi::run_node(*options);
 }

@@ -98,6 +98,12 @@ void define(CLI::App& app, NodeOptions& o, Raw& raw) {
       ->check(CLI::Range(1u, 64u))
       ->type_name("N")
       ->capture_default_str();
+  app.add_option("--background-nice", o.background_nice,
+                 "Added to the nice value of the threads that merge, write back and handle snapshots; 0: "
+                 "they rank with those that serve")
+      ->check(CLI::Range(0u, 10u))
+      ->type_name("N")
+      ->capture_default_str();
   add_size(app, "--cache", o.cache_bytes, 1ull << 20,
            "Memory for records, blocks of the data's tables, and which keys are there", 1ull << 40)
       ->default_str("an eighth of the memory, 96MiB to 1GiB");

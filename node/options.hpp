@@ -31,8 +31,9 @@ struct NodeOptions {
   std::uint32_t extra_follower_ms = 10;
   std::uint32_t request_timeout_ms = 5000;
   std::uint32_t worker_threads = 1;
-  std::string read_mode = "quorum";  // or "lease" (docs/reads.md)
-  std::uint64_t cache_bytes = 0;     // 0: by the memory there is (memory_limit.hpp)
+  std::uint32_t background_nice = 10;  // background.hpp
+  std::string read_mode = "quorum";    // or "lease" (docs/reads.md)
+  std::uint64_t cache_bytes = 0;       // 0: by the memory there is (memory_limit.hpp)
   // Compaction and snapshots (docs/snapshots.md).
   std::uint64_t log_keep_bytes = 64ull << 20;
   std::uint64_t log_keep_entries = 1'000'000;

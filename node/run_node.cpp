@@ -20,6 +20,7 @@
 #include "actors/replica_network.hpp"
 #include "actors/storage_errors.hpp"
 #include "messages/assert.hpp"
+#include "node/background.hpp"
 #include "node/descriptors.hpp"
 #include "node/heap.hpp"
 #include "node/memory_limit.hpp"
@@ -133,6 +134,7 @@ ReplicaOptions replica_options(const NodeOptions& o, std::shared_ptr<spdlog::log
   r.disk_reserve_bytes = o.disk_reserve_bytes;
   r.place = CorePlace::io_thread;
   r.prompt_log = true;
+  r.on_background_thread = [nice = o.background_nice] { lower_own_priority(nice); };
   r.raft.lease = o.read_mode == "lease";
   r.unix_clock_ms = unix_clock_ms;
   r.steady_clock_us = steady_clock_us;

@@ -21,6 +21,8 @@ void run_after_pause(std::function<void()> job) {
 
 }  // namespace
 
+void start_merge_pool() { rocksdb::Env::Default()->IncBackgroundThreadsIfNeeded(kThreads, kPool); }
+
 void run_in_pool(rocksdb::Env::Priority pool, std::function<void()> job) {
   using Job = std::function<void()>;
   const auto run = [](void* given) { (*std::unique_ptr<Job>(static_cast<Job*>(given)))(); };
@@ -29,7 +31,7 @@ void run_in_pool(rocksdb::Env::Priority pool, std::function<void()> job) {
 
 std::shared_ptr<rocksdb::FileSystem> real_files() {
   static const auto files = [] {
-    rocksdb::Env::Default()->IncBackgroundThreadsIfNeeded(kThreads, kPool);
+    start_merge_pool();
     return removing_in_steps(rocksdb::FileSystem::Default(), run_after_pause);
   }();
   return files;

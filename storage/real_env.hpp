@@ -13,6 +13,10 @@ namespace kiwi::storage {
 std::shared_ptr<rocksdb::FileSystem> real_files();
 rocksdb::Env& real_env();
 
+/// Starts the threads in which RocksDB merges and large files are removed, unless they are there.
+/// real_files() does that, too.
+void start_merge_pool();
+
 /// Soon, on a thread of RocksDB's that may wait for the disk.
 void run_in_pool(rocksdb::Env::Priority pool, std::function<void()> job);
 

@@ -12,6 +12,7 @@
 
 #include "messages/assert.hpp"
 #include "messages/fault_tables.hpp"
+#include "node/background.hpp"
 #include "node/fault/control.hpp"
 #include "node/fault/disk_control.hpp"
 #include "node/fault/fault_clock.hpp"
@@ -50,6 +51,7 @@ int run(std::vector<std::string> arguments) {
     return print(node.error());
   }
   node->dir = std::filesystem::absolute(node->dir).string();  // as the fault file system wants paths
+  start_merge_threads(node->background_nice);
   // These outlive everything: the control thread is never joined.
   auto& clock = *new FaultClock;
   auto& disk = *new DiskControl(fault->disk_buffers);

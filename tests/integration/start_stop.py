@@ -1,4 +1,5 @@
 """How kiwi-node starts, refuses to start, stops, and starts again: flags, config file, data directory, exit codes."""
+import contextlib
 import os
 import re
 import shutil
@@ -7,7 +8,7 @@ import subprocess
 import tempfile
 
 from kiwi import resp
-from kiwi.check import eventually, expect, expect_equal, run, run_cases
+from kiwi.check import Unavailable, eventually, expect, expect_equal, run, run_cases
 from kiwi.client import Connection
 from kiwi.cluster import Cluster, kiwi_node
 from kiwi.process import Process, free_port
@@ -76,6 +77,7 @@ def bad_flags(_):
         expect_refusal(USAGE, ["--initial-cluster"], *with_value("--initial-cluster", "2=127.0.0.1:7001@17001"))
         expect_refusal(USAGE, ["--initial-cluster"], *with_value("--initial-cluster", "1=127.0.0.1:7001@17001"))
         expect_refusal(USAGE, ["--log-level"], *good, "--log-level", "loud")
+        expect_refusal(USAGE, ["--background-nice"], *good, "--background-nice", "11")
         expect_refusal(USAGE, ["--dir"], "--id", "1", "--address", "127.0.0.1:7001@17001")
         expect_refusal(USAGE, ["--config"], *good, "--config", os.path.join(folder, "no-such-file"))
         expect_refusal(USAGE, ["--initial-cluster"], *with_value("--initial-cluster", ""))
@@ -211,6 +213,28 @@ def no_cluster_then_init(_):
         expect_equal(node.call("GET", "k"), b"v", "GET after a restart")
 
 
+def lowered_threads(node):
+    """By how much, by name."""
+    lowered = {}
+    for thread in os.listdir(f"/proc/{node.process.pid}/task"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has ended
+            with open(f"/proc/{node.process.pid}/task/{thread}/comm", encoding="ascii") as name:
+                by = os.getpriority(os.PRIO_PROCESS, int(thread)) - os.getpriority(os.PRIO_PROCESS, 0)
+                if by != 0:
+                    lowered[name.read().strip()] = by
+    return lowered
+
+
+def only_background_threads_give_way(_):
+    if os.getpriority(os.PRIO_PROCESS, 0) > 9:
+        raise Unavailable("the tests run with so low a priority that nothing can be ten lower")
+    for flags, by in (((), 10), (("--background-nice", "3"), 3)):
+        with Cluster(1, extra=flags) as cluster:
+            wanted = dict.fromkeys(("rocksdb:low", "kiwi.write-back", "kiwi.snapshots"), by)
+            eventually(5.0, f"these threads and no others are lowered: {wanted}",
+                       lambda: lowered_threads(cluster.nodes[0]) == wanted)
+
+
 def three_stop_in_order(_):
     with Cluster(3) as cluster:
         expect_equal(cluster.wait_leader().call("SET", "k", "v"), "OK", "SET")
@@ -220,7 +244,7 @@ def three_stop_in_order(_):
 def main(options):
     run_cases(options, [version_and_help, bad_flags, config_file, defaults, restart_keeps_data, contradicting_flags,
                         foreign_data_directory, directory_in_use, port_in_use, no_cluster_then_init,
-                        three_stop_in_order])
+                        only_background_threads_give_way, three_stop_in_order])
 
 
 if __name__ == "__main__":
