@@ -398,6 +398,13 @@ Result<bool> SegmentLog::scrub(std::uint64_t max_bytes) {
   return done;
 }
 
+void SegmentLog::give_back_room(std::uint64_t bytes) {
+  // A poisoned store leaves the disk alone (rule 4). The next opening removes them.
+  if (!poison_) {
+    files_.remove_spares(bytes);
+  }
+}
+
 std::uint64_t SegmentLog::disk_bytes() const { return file_bytes(env_, options_.dir); }
 
 }  // namespace kiwi::storage

@@ -46,7 +46,7 @@ class SegmentLog final : public LogStore {
   Result<void> begin_new_cluster(const Identity& identity, const LogWrite& step) override;
   Result<bool> scrub(std::uint64_t max_bytes) override;
   const ScrubFigures& scrub_figures() const override { return scrub_.figures(); }
-  void give_back_room(std::uint64_t bytes) override { files_.remove_spares(bytes); }
+  void give_back_room(std::uint64_t bytes) override;
 
   LogId last() const override { return shape_.state.last; }
   LogId purged() const override { return shape_.state.purged; }

@@ -125,6 +125,17 @@ TEST(LogOfManySegments, OfWhatIsKeptAsMuchIsGivenBackAsIsAskedForAndNothingOfThe
   EXPECT_EQ(later.found().entries, 20u);
 }
 
+TEST(LogOfManySegments, APoisonedStoreGivesNothingBack) {
+  Node node;
+  write_and_purge(node, 1u << 20);
+  ASSERT_FALSE(node.store().write({append({entry(101, 1, std::string(2u << 20, 'x'))})}));
+  ASSERT_TRUE(node.store().poisoned());
+  const auto kept = segments_kept(node);
+  ASSERT_GT(kept, 0u);
+  node.store().give_back_room(1u << 30);
+  EXPECT_EQ(segments_kept(node), kept);
+}
+
 TEST(LogOfManySegments, WhatIsKeptToBeWrittenOverIsNeverTakenForTheLog) {
   Node node;
   ASSERT_TRUE(node.create());
