@@ -174,12 +174,21 @@ void ClientConnection::ask(const ReplicaQuestion& question, std::uint64_t slot, 
 }
 
 void ClientConnection::ask_node(const RedisCommand& command, std::uint64_t slot, RespVersion version,
-                                bool with_stats) {
-  ask<StatusPtr>(StatusRequest{with_stats}, slot, [this, command, version](const StatusPtr& status) {
-    auto reply = session_.answer(command, version, *status, shared_->options.process());
-    count_error(reply);
-    return reply;
-  });
+                                NeedStatus need) {
+  ask<StatusPtr>(StatusRequest{need.with_stats}, slot,
+                 [this, command, version, need](const StatusPtr& status) {
+                   auto reply = session_.answer(command, version, *status, process_figures(need));
+                   count_error(reply);
+                   return reply;
+                 });
+}
+
+ProcessFigures ClientConnection::process_figures(NeedStatus need) const {
+  const auto& options = shared_->options;
+  auto figures = need.with_stats ? options.process() : ProcessFigures{};
+  if (need.with_heap && options.allocated_bytes)
+    figures.allocated_bytes = options.allocated_bytes();
+  return figures;
 }
 
 void ClientConnection::init_cluster(std::uint64_t slot) {
@@ -243,7 +252,7 @@ void ClientConnection::execute(const RedisCommand& command, Terms terms) {
   }
   submit();  // what the node is asked now comes after what was sent before
   if (auto* need = std::get_if<NeedStatus>(&step))
-    ask_node(command, slot, session_.version(), need->with_stats);
+    ask_node(command, slot, session_.version(), *need);
   else if (std::holds_alternative<InitCluster>(step))
     init_cluster(slot);
   else if (std::holds_alternative<PutDigestMarker>(step))

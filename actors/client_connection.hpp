@@ -125,7 +125,8 @@ class ClientConnection {
   void submit();
   template <class Expected, class MakeReply>
   void ask(const ReplicaQuestion& question, std::uint64_t slot, MakeReply make_reply);
-  void ask_node(const RedisCommand& command, std::uint64_t slot, RespVersion version, bool with_stats);
+  void ask_node(const RedisCommand& command, std::uint64_t slot, RespVersion version, NeedStatus need);
+  ProcessFigures process_figures(NeedStatus need) const;
   void make_snapshot(std::uint64_t slot);
   void init_cluster(std::uint64_t slot);
   void fill(std::uint64_t slot, Reply reply, bool close = false);

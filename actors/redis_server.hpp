@@ -39,6 +39,8 @@ struct RedisOptions {
   std::shared_ptr<const ServerEnvironment> environment;
   /// Figures of the process: the door to the operating system.
   std::function<ProcessFigures()> process;
+  /// The one that is dear to get, so it is asked for only when it is shown. Empty: as `process` says.
+  std::function<std::uint64_t()> allocated_bytes;
   std::shared_ptr<StageTimes> stages;  // null: nothing is measured
 };
 

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <string>
 
+#include "node/heap_gauge.hpp"
 #include "node/process.hpp"
 
 namespace kiwi {
@@ -21,6 +22,11 @@ constexpr const char* kTunables = "GLIBC_TUNABLES";
 constexpr const char* kSettings =
     "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.trim_threshold=268435456:"
     "glibc.malloc.mmap_max=0:glibc.malloc.arena_max=1:glibc.malloc.tcache_count=1000";
+
+std::uint64_t allocated_bytes() {
+  const auto heap = ::mallinfo2();
+  return heap.uordblks + heap.hblkhd;
+}
 }  // namespace
 
 void prepare_heap(char** arguments) {
@@ -41,11 +47,14 @@ void prepare_heap(char** arguments) {
 
 void return_unused_memory(TrimPace& pace) {
   const auto resident = resident_bytes();
-  if (!pace.due(resident))
-    return;
-  const auto heap = ::mallinfo2();
-  if (heap.uordblks + heap.hblkhd < resident / 2)
+  if (pace.due(resident) && allocated_bytes() < resident / 2)
     ::malloc_trim(0);
+}
+
+std::function<std::uint64_t()> make_heap_probe() {
+  return [gauge = HeapGauge(allocated_bytes, std::chrono::steady_clock::now)]() mutable {
+    return gauge.bytes();
+  };
 }
 
 }  // namespace kiwi

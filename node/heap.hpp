@@ -3,6 +3,9 @@
 // glibc's malloc as a node wants it. What it does by default costs a third of the writes: it hands freed
 // memory back and faults it in again page by page (docs/experiments.md).
 
+#include <cstdint>
+#include <functional>
+
 #include "node/trim_pace.hpp"
 
 namespace kiwi {
@@ -16,5 +19,8 @@ void prepare_heap(char** arguments);
 /// Memory that is not used any more after a peak, of clients that took no answers say, goes back to the
 /// system when it is more than half of the process. One look of `pace`: quick, unless that says it is due.
 void return_unused_memory(TrimPace& pace);
+
+/// Bytes that malloc has handed out, as of a minute ago at most (heap_gauge.hpp). For one thread.
+std::function<std::uint64_t()> make_heap_probe();
 
 }  // namespace kiwi

@@ -18,7 +18,7 @@ std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& opt
                                                           const storage::Identity& identity);
 /// Of physical memory, by this process.
 std::uint64_t resident_bytes();
-/// Asks the system each time it is called. Callable from any thread.
+/// All but `allocated_bytes` (heap.hpp). Asks the system each time it is called. Callable from any thread.
 std::function<ProcessFigures()> make_process_probe();
 
 }  // namespace kiwi

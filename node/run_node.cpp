@@ -216,6 +216,7 @@ int run_node(const NodeOptions& o, const NodeSeams& seams) {
   start.redis.max_clients = clients_that_fit(o.max_clients, *log);
   start.redis.environment = make_environment(o, opened->identity);
   start.redis.process = make_process_probe();
+  start.redis.allocated_bytes = make_heap_probe();
   start.redis.stages = start.replica.stages;
   start.hands_over = true;
   start.reopen = [o, env = seams.env]() -> Result<OpenedReplica> {

@@ -143,7 +143,9 @@ constexpr Section kSections[] = {
     {"keyspace", info_keyspace},
 };
 
-bool wants(const RedisCommand& command, std::string_view section) {
+}  // namespace
+
+bool info_shows(const RedisCommand& command, std::string_view section) {
   const auto& args = command.args;
   if (args.size() == 1)
     return true;
@@ -154,12 +156,10 @@ bool wants(const RedisCommand& command, std::string_view section) {
   });
 }
 
-}  // namespace
-
 Reply info_reply(const RedisCommand& command, const InfoSources& sources) {
   InfoText out;
   for (const auto& section : kSections)
-    if (wants(command, section.name))
+    if (info_shows(command, section.name))
       section.write(sources, out);
   return Reply::verbatim(out.take());
 }

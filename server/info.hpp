@@ -27,6 +27,8 @@ struct InfoSources {
 /// INFO [section ...]. Without a section, and for "default", "all" and "everything": all sections. Unknown
 /// ones are skipped, as in Redis.
 Reply info_reply(const RedisCommand& command, const InfoSources& sources);
+/// Whether that reply has this section.
+bool info_shows(const RedisCommand& command, std::string_view section);
 
 /// Collects "name:value" lines under "# Section" headings.
 class InfoText {

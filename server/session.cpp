@@ -123,7 +123,7 @@ Step Session::on_connection(const CommandSpec& spec, const RedisCommand& command
 
 Step Session::on_node(const CommandSpec& spec, const RedisCommand& command) {
   if (spec.name == "info" && spec.container.empty())
-    return NeedStatus{.with_stats = true};
+    return NeedStatus{.with_stats = true, .with_heap = info_shows(command, "memory")};
   if (spec.container == "raft.node" || spec.name == "raft.transfer_leader" || spec.name == "join") {
     auto call = parse_admin_call(spec, command);
     return call ? Step(AskAdmin{&spec, std::move(*call)}) : Step(reply_now(std::move(call.error())));

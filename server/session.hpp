@@ -50,7 +50,8 @@ struct SubmitCommand {
 };
 /// The node's own figures are needed for the reply.
 struct NeedStatus {
-  bool with_stats = false;  // those of the storage too (INFO)
+  bool with_stats = false;  // those of the storage and of the process too (INFO)
+  bool with_heap = false;   // and ProcessFigures::allocated_bytes
 };
 struct InitCluster {};
 struct PutDigestMarker {};

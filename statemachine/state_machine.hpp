@@ -71,6 +71,7 @@ struct AnsweredAtOnce {
 };
 
 /// Builds a snapshot of the state without holding up apply. Owned and run by the snapshot builder actor.
+/// A machine that fails is destroyed while its builder may be at work: what both use they must own together.
 class SnapshotBuilder {
  public:
   virtual ~SnapshotBuilder() = default;

@@ -61,6 +61,8 @@ def clients_and_commands(_):
             expect_equal(int(info(node, "stats")["total_error_replies"]), errors + 1, "error replies")
             resident = int(info(node, "memory")["used_memory_rss"])
             expect(abs(resident - node.process.resident_bytes()) < 10_000_000, f"resident memory {resident}")
+            allocated = int(info(node, "memory")["used_memory"])
+            expect(100_000 < allocated < 1 << 30, f"allocated memory {allocated}")
             expect_equal(int(info(node, "server")["process_id"]), node.process.pid, "process id")
             expect_equal(int(info(node, "server")["tcp_port"]), node.redis_port, "port")
 

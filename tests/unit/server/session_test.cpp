@@ -203,6 +203,14 @@ TEST(Session, RaftCommandsGoToActors) {
   EXPECT_FALSE(std::get<NeedStatus>(s.step("CLUSTER SLOTS")).with_stats);
 }
 
+TEST(Session, MallocIsAskedOnlyForAReplyThatShowsItsAnswer) {
+  Server s;
+  for (const char* command : {"INFO", "INFO raft Memory", "INFO everything"})
+    EXPECT_TRUE(std::get<NeedStatus>(s.step(command)).with_heap) << command;
+  for (const char* command : {"INFO raft", "HELLO 3", "CLUSTER SLOTS", "RAFT.NODES", "RAFT.SNAPSHOT LIST"})
+    EXPECT_FALSE(std::get<NeedStatus>(s.step(command)).with_heap) << command;
+}
+
 TEST(Session, HelpTextsComeFromTheTable) {
   Server s;
   for (const std::string container :
