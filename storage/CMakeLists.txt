@@ -57,6 +57,4 @@ kiwi_library(storage
     table_scrub.cpp
     torn_manifest.cpp
   LINK kiwi::messages RocksDB::rocksdb-shared ISAL::isal)
-if(KIWI_BUILD_TESTS)
-  add_subdirectory(testing)
-endif()
+add_subdirectory(testing)  # without tests, too: the laboratory runs on it
