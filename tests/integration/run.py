@@ -49,6 +49,7 @@ TESTS = [
     Test("bad_peers", 180, in_quick=False),
     Test("bad_disk", 600, in_quick=False, lane="waits"),
     Test("catch_up", 240),
+    Test("all_threads_at_work", 600, in_quick=False),
     Test("inspect_directory", 240, in_quick=False),
     Test("backup_restore", 240, in_quick=False),
     Test("sole_survivor", 120, in_quick=False),
