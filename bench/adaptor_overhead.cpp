@@ -1,6 +1,7 @@
 // What the adaptor costs: an actor in the raft actor's place calls a log store actor, directly and through
 // the adaptor, in turns within one run. Two stores: one that answers at once, which shows the bare cost of
-// the hop, and the real one, which syncs each write. Scheduler and threads are those of kiwi-node.
+// the hop, and the real one, which syncs each write. The real one is placed as kiwi-node places it, and as
+// an embedded replica does (bench/README.md).
 //
 // Prints a markdown table. `--check` makes the exit code say whether the targets are met.
 
@@ -14,10 +15,14 @@
 #include <cstdio>
 #include <filesystem>
 #include <stdexcept>
+#include <string>
+#include <utility>
+#include <vector>
 
 #include "actors/adaptor.hpp"
 #include "actors/io_thread.hpp"
 #include "actors/log_store_actor.hpp"
+#include "actors/prompt_log_actor.hpp"
 #include "actors/storage_errors.hpp"
 
 namespace kiwi {
@@ -45,8 +50,8 @@ namespace kiwi {
 namespace {
 
 using Driver = caf::typed_actor<
-    // through the adaptor?, calls, window, entries of each call
-    caf::replies_to<bool, std::uint32_t, std::uint32_t, std::uint32_t>::with<BlockPtr>>;
+    // through the adaptor?, calls, window, entries of each call, LogWrite::at_once
+    caf::replies_to<bool, std::uint32_t, std::uint32_t, std::uint32_t, bool>::with<BlockPtr>>;
 
 struct DriverState {
   using Self = Driver::stateful_pointer<DriverState>;
@@ -55,8 +60,9 @@ struct DriverState {
   explicit DriverState(Self actor) : self(actor), payload(std::string(100, 'x')) {}
 
   caf::result<BlockPtr> run(bool through_adaptor, std::uint32_t calls, std::uint32_t window,
-                            std::uint32_t entries) {
+                            std::uint32_t entries, bool may_at_once) {
     per_call = entries;
+    at_once = may_at_once;
     block = std::make_shared<Block>();
     block->latency_us.reserve(calls);
     promise = self->make_response_promise<BlockPtr>();
@@ -74,6 +80,7 @@ struct DriverState {
     LogWrite write;
     write.stamp.epoch = kEpoch;  // the adaptor would set its own
     write.write = ++number;
+    write.at_once = at_once;
     for (std::uint32_t i = 0; i < per_call; ++i) {
       ++last.value;
       write.entries.push_back(Entry{{Term(1), last}, EntryKind::command, last.value, payload});
@@ -111,6 +118,7 @@ struct DriverState {
   std::uint64_t number = 0;  // of the last write
   Index last;                // of its last entry
   std::uint32_t per_call = 1;
+  bool at_once = false;
   bool through = false;
   std::uint32_t to_send = 0;
   std::uint32_t unanswered = 0;
@@ -124,9 +132,8 @@ Driver::behavior_type driver(DriverState::Self self, const LogStoreActor& store,
   auto* state = &self->state;
   state->store = store;
   state->adaptor = adaptor;
-  return {[state](bool through, std::uint32_t calls, std::uint32_t window, std::uint32_t entries) {
-    return state->run(through, calls, window, entries);
-  }};
+  return {[state](bool through, std::uint32_t calls, std::uint32_t window, std::uint32_t entries,
+                  bool at_once) { return state->run(through, calls, window, entries, at_once); }};
 }
 
 LogStoreActor::behavior_type no_op_store() {
@@ -174,22 +181,26 @@ struct Figures {
   std::vector<double> direct_group, through_group;  // calls made durable by one sync
 };
 
+enum class Targets { none, time, time_and_rate };
+
 struct Case {
   const char* name;
   std::uint32_t single_calls;
   std::uint32_t window_calls;
   std::uint32_t window;
   std::uint32_t entries;  // of each call
+  bool at_once = false;   // as in LogWrite
+  Targets targets = Targets::time_and_rate;
 };
 
 class Measurement {
  public:
-  Measurement(caf::actor_system& system, const LogStoreActor& store)
+  Measurement(caf::actor_system& system, CorePlace place, const LogStoreActor& store)
       : self_(system),
         store_(store),
         machine_(system.spawn(no_op_machine)),
         adaptor_(spawn_adaptor(system, store_, machine_, kEpoch)),
-        driver_(spawn_at(system, CorePlace::io_thread, driver, store_, adaptor_)) {}
+        driver_(spawn_at(system, place, driver, store_, adaptor_)) {}
   ~Measurement() {
     self_->send_exit(driver_, caf::exit_reason::user_shutdown);
     self_->send_exit(adaptor_, caf::exit_reason::user_shutdown);
@@ -234,7 +245,7 @@ class Measurement {
 
   Block block(const Case& what, bool through, std::uint32_t calls, std::uint32_t window) {
     BlockPtr result;
-    self_->request(driver_, caf::infinite, through, calls, window, what.entries)
+    self_->request(driver_, caf::infinite, through, calls, window, what.entries, what.at_once)
         .receive([&](const BlockPtr& b) { result = b; },
                  [&](const caf::error& e) { throw std::runtime_error(self_->system().render(e)); });
     return *result;
@@ -262,7 +273,10 @@ void print_row(const Case& what, const Figures& f) {
               median(f.direct_group), median(f.through_group), f.ratio.size());
 }
 
-bool verdict(const Case& what, const Figures& f, bool with_ratio) {
+bool verdict(const Case& what, const Figures& f) {
+  if (what.targets == Targets::none)
+    return true;
+  const bool with_ratio = what.targets == Targets::time_and_rate;
   const double added = median(f.added_us), ratio = median(f.ratio);
   const bool fast = added < kMaxAddedUs, much = !with_ratio || ratio >= kMinRatio;
   std::printf("%s, %u a call, %u unanswered: %.1f us added %s", what.name, what.entries, what.window, added,
@@ -278,7 +292,7 @@ bool verdict(const Case& what, const Figures& f, bool with_ratio) {
 
 std::unique_ptr<storage::LogStore> open_store(const std::string& dir) {
   storage::LogStoreOptions options;
-  options.dir = dir + "/log";
+  options.dir = dir;
   storage::Identity identity;
   identity.node = NodeId(1);
   identity.instance = InstanceId(1);
@@ -304,41 +318,51 @@ struct Config : caf::actor_system_config {
   }
 };
 
-/// True when the targets are met.
-bool run(const std::string& dir, double seconds) {
+using Rows = std::vector<std::pair<Case, Figures>>;
+
+/// `seconds`: for each row that syncs.
+Rows measure(const std::string& dir, double seconds) {
   Config config;
   caf::actor_system system(config);
-  const Case no_op{"answers at once", 2000, 20000, 32, 1};
-  const Case in_turn{"log store, synced", 20, 40, 1, 32};
-  const Case batches{"log store, synced", 40, 200, 2, 32};
-  const Case single{"log store, synced", 40, 960, 32, 1};
-  Figures bare, one_by_one, batched, alone;
-  {
-    Measurement measurement(system, system.spawn<caf::detached>(no_op_store));
-    bare = measurement.run(no_op, seconds / 10);
-  }
-  {
-    Measurement measurement(system, spawn_log_store(system, SpawnMode::own_thread,
-                                                    std::make_shared<OpenLog>(open_store(dir)), kEpoch));
-    one_by_one = measurement.run(in_turn, seconds / 5);
-    batched = measurement.run(batches, seconds * 2 / 5);
-    alone = measurement.run(single, seconds * 3 / 10);
-  }
+  Rows rows;
+  const auto take = [&](CorePlace place, const LogStoreActor& store, const std::vector<Case>& cases,
+                        double each) {
+    Measurement measurement(system, place, store);
+    for (const auto& what : cases) rows.emplace_back(what, measurement.run(what, each));
+  };
+  const auto spawn_store = [&](const char* name, bool prompt) {
+    const auto log = std::make_shared<OpenLog>(open_store(dir + "/" + name));
+    const auto owner = spawn_log_store(system, SpawnMode::own_thread, log, kEpoch);
+    return prompt ? spawn_prompt_log(system, CorePlace::io_thread, owner, log, kEpoch) : owner;
+  };
+  take(CorePlace::io_thread, system.spawn<caf::detached>(no_op_store),
+       {{"answers at once", 2000, 20000, 32, 1, false, Targets::time}}, seconds / 3);
+  take(CorePlace::io_thread, spawn_store("node", true),
+       {{"node, on the core's thread", 20, 40, 1, 32, true},
+        {"node, on the log's thread", 20, 40, 1, 32},
+        {"node, on the log's thread", 40, 200, 2, 32},
+        {"node, on the log's thread", 40, 960, 32, 1}},
+       seconds);
+  take(CorePlace::scheduler, spawn_store("embedded", false), {{"embedded", 20, 40, 1, 32}}, seconds);
+  // Nothing runs so. It is what this benchmark took until 2026-12-26 (docs/measurements.md).
+  take(CorePlace::io_thread, spawn_store("neither", false),
+       {{"IO thread, no prompt log", 20, 40, 1, 32, false, Targets::none}}, seconds);
+  return rows;
+}
+
+/// True when the targets are met.
+bool run(const std::string& dir, double seconds) {
+  const Rows rows = measure(dir, seconds / 7);
   std::printf(
       "Medians over the rounds, in each of which direct calls and calls through the adaptor take turns.\n\n");
   std::printf(
       "| storage actor, entries | direct, us | through the adaptor, us | added, us | unanswered "
       "| direct, calls/s | through the adaptor, calls/s | ratio | calls a sync | rounds |\n"
       "|---|---|---|---|---|---|---|---|---|---|\n");
-  print_row(no_op, bare);
-  print_row(in_turn, one_by_one);
-  print_row(batches, batched);
-  print_row(single, alone);
+  for (const auto& [what, figures] : rows) print_row(what, figures);
   std::printf("\nTargets: added below %.0f us, at least %.2f of the rate\n", kMaxAddedUs, kMinRatio);
-  bool met = verdict(no_op, bare, false);
-  met &= verdict(in_turn, one_by_one, true);
-  met &= verdict(batches, batched, true);
-  met &= verdict(single, alone, true);
+  bool met = true;
+  for (const auto& [what, figures] : rows) met &= verdict(what, figures);
   return met;
 }
 
