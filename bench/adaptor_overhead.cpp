@@ -181,8 +181,6 @@ struct Figures {
   std::vector<double> direct_group, through_group;  // calls made durable by one sync
 };
 
-enum class Targets { none, time, time_and_rate };
-
 struct Case {
   const char* name;
   std::uint32_t single_calls;
@@ -190,7 +188,7 @@ struct Case {
   std::uint32_t window;
   std::uint32_t entries;  // of each call
   bool at_once = false;   // as in LogWrite
-  Targets targets = Targets::time_and_rate;
+  bool has_target_rate = true;
 };
 
 class Measurement {
@@ -274,9 +272,7 @@ void print_row(const Case& what, const Figures& f) {
 }
 
 bool verdict(const Case& what, const Figures& f) {
-  if (what.targets == Targets::none)
-    return true;
-  const bool with_ratio = what.targets == Targets::time_and_rate;
+  const bool with_ratio = what.has_target_rate;
   const double added = median(f.added_us), ratio = median(f.ratio);
   const bool fast = added < kMaxAddedUs, much = !with_ratio || ratio >= kMinRatio;
   std::printf("%s, %u a call, %u unanswered: %.1f us added %s", what.name, what.entries, what.window, added,
@@ -336,7 +332,7 @@ Rows measure(const std::string& dir, double seconds) {
     return prompt ? spawn_prompt_log(system, CorePlace::io_thread, owner, log, kEpoch) : owner;
   };
   take(CorePlace::io_thread, system.spawn<caf::detached>(no_op_store),
-       {{"answers at once", 2000, 20000, 32, 1, false, Targets::time}}, seconds / 3);
+       {{"answers at once", 2000, 20000, 32, 1, false, false}}, seconds / 3);
   take(CorePlace::io_thread, spawn_store("node", true),
        {{"node, on the core's thread", 20, 40, 1, 32, true},
         {"node, on the log's thread", 20, 40, 1, 32},
@@ -346,13 +342,16 @@ Rows measure(const std::string& dir, double seconds) {
   take(CorePlace::scheduler, spawn_store("embedded", false), {{"embedded", 20, 40, 1, 32}}, seconds);
   // Nothing runs so. It is what this benchmark took until 2026-12-26 (docs/measurements.md).
   take(CorePlace::io_thread, spawn_store("neither", false),
-       {{"IO thread, no prompt log", 20, 40, 1, 32, false, Targets::none}}, seconds);
+       {{"IO thread, no prompt log", 20, 40, 1, 32},
+        {"IO thread, no prompt log", 40, 200, 2, 32},
+        {"IO thread, no prompt log", 40, 960, 32, 1}},
+       seconds);
   return rows;
 }
 
 /// True when the targets are met.
 bool run(const std::string& dir, double seconds) {
-  const Rows rows = measure(dir, seconds / 7);
+  const Rows rows = measure(dir, seconds / 9);
   std::printf(
       "Medians over the rounds, in each of which direct calls and calls through the adaptor take turns.\n\n");
   std::printf(

@@ -4,7 +4,7 @@
                 a node that was away comes back by a snapshot: P50, P99, P99.9
     full load   as many SETs as are answered: does anybody stand for election who should not?
 
-    steady.py [--minutes M] [--share S] [--clients N] [--keys N] [--away kill|pause] [--dir DIR]
+    steady.py [--minutes M] [--share S | --rate R] [--clients N] [--keys N] [--away kill|pause] [--dir DIR]
               [--only open-loop|full-load] [--output FILE]
 
 The peak is the median of three runs of 5 s in a closed loop with the same connections, before. Beside the open loop the disk is
@@ -109,7 +109,8 @@ def open_loop(options, say):
         leader = cluster.wait_leader()
         set_many(leader.redis_port, (f"old:{number}" for number in range(options.keys)))
         with SpeedWatch() as at_peak:
-            rate = options.share * peak(leader.redis_port, options)
+            most = peak(leader.redis_port, options)
+        rate = options.rate or options.share * most
         term, purged = elections(cluster), int(leader.info()["raft_log_purged_index"])
         print(f"open loop: {rate:,.0f}/s for {options.minutes:g} min", file=sys.stderr, flush=True)
         stolen = StolenTime()
@@ -121,7 +122,7 @@ def open_loop(options, say):
         living = sum(node.running() for node in cluster.nodes)
         latency, late = seen["latency_us"], seen["late_by_second"]
         purged = int(leader.info()["raft_log_purged_index"]) - purged
-        say(f"| open loop, {options.minutes:g} min at {rate:,.0f}/s ({options.share:.0%} of the peak), {options.clients} connections | "
+        say(f"| open loop, {options.minutes:g} min at {rate:,.0f}/s ({rate / most:.0%} of the peak), {options.clients} connections | "
             f"P50 {latency['p50'] / 1000:.2f} ms, P99 {latency['p99'] / 1000:.2f} ms, P99.9 {latency['p999'] / 1000:.2f} ms, "
             f"longest {latency['max'] / 1000:.0f} ms, later than 20 ms {sum(late):,} in {sum(n > 0 for n in late)} of the seconds "
             f"(most: {worst_seconds(late)}); "
@@ -150,6 +151,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--minutes", type=float, default=10.0)
     parser.add_argument("--share", type=float, default=0.6, help="of the peak rate (default: %(default)s)")
+    parser.add_argument("--rate", type=float, help="SETs a second, instead of a share: the peak of 15 s may be a poor one")
     parser.add_argument("--clients", type=int, default=50)
     parser.add_argument("--keys", type=int, default=500_000, help="of 200 bytes, loaded before (default: %(default)s)")
     parser.add_argument("--away", choices=("kill", "pause"), default="kill",

@@ -17,11 +17,12 @@ sha256=e2bf5bd243f08bb7d8adde197cfe3e6d71314ed3378fe0692f8932f4c3b3928c
 
 "$root/scripts/deps.sh"
 mkdir -p "$folder"
-if [ ! -d "$caf" ]; then
+if [ ! -e "$caf/unpacked" ]; then
   step "fetch CAF's source"
   /usr/lib/apt/apt-helper download-file "http://deb.debian.org/debian/pool/main/a/actor-framework/$archive" \
     "$folder/$archive" "SHA256:$sha256"
   tar -C "$folder" -xzf "$folder/$archive"
+  touch "$caf/unpacked"
 fi
 
 step "build CAF with ThreadSanitizer"

@@ -72,6 +72,9 @@ class Clients:
                     self._visit(kind, connection, rng)
             except (ConnectionLost, TimedOut):
                 pass
+            except Exception as error:  # a reply that is no RESP, say: a thread's failure is the test's
+                self.failures.append((kind, error))
+                return
 
     def _visit(self, kind, connection, rng):
         commands = OF_THE_LEADER.get(kind) or OF_ANY_NODE[kind]
