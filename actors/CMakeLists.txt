@@ -1,46 +1,46 @@
 include(${CMAKE_CURRENT_SOURCE_DIR}/peer_sources.cmake)
 kiwi_library(actors
   SOURCES
-    admission.cpp
-    client_requests.cpp
-    client_socket.cpp
-    io_turn.cpp
-    join_client.cpp
-    join_dialogue.cpp
-    log_group.cpp
-    log_store_actor.cpp
-    poll_set.cpp
-    raft_admin.cpp
-    raft_links.cpp
-    raft_room.cpp
-    raft_status.cpp
-    redis_server.cpp
-    replica.cpp
+    clients/admission.cpp
+    clients/client_requests.cpp
+    clients/client_socket.cpp
+    runtime/io_turn.cpp
+    peers/join_client.cpp
+    peers/join_dialogue.cpp
+    log_store/log_group.cpp
+    log_store/log_store_actor.cpp
+    net/poll_set.cpp
+    raft_core/raft_admin.cpp
+    raft_core/raft_links.cpp
+    raft_core/raft_room.cpp
+    raft_core/raft_status.cpp
+    clients/redis_server.cpp
+    lifecycle/replica.cpp
     replica_errors.cpp
-    replica_network.cpp
-    snapshot_builder_actor.cpp
-    snapshot_coding.cpp
-    snapshot_manifest_check.cpp
-    snapshot_receiver.cpp
-    snapshot_reuse.cpp
-    snapshot_sender.cpp
-    standby_actor.cpp
+    lifecycle/replica_network.cpp
+    snapshot_builder/snapshot_builder_actor.cpp
+    snapshot_builder/snapshot_coding.cpp
+    snapshot_builder/snapshot_manifest_check.cpp
+    snapshot_builder/snapshot_receiver.cpp
+    snapshot_builder/snapshot_reuse.cpp
+    snapshot_builder/snapshot_sender.cpp
+    lifecycle/standby_actor.cpp
     storage_errors.cpp
     ${KIWI_PEER_SOURCES}
   FAULT_SOURCES
     adaptor.cpp
-    client_connection.cpp
-    node_actor.cpp
-    peer_server.cpp
-    prompt_log_actor.cpp
-    prompt_machine_actor.cpp
-    raft_actor.cpp
-    raft_clients.cpp
-    raft_peers.cpp
-    raft_snapshots.cpp
-    replica_storage.cpp
-    snapshot_incoming.cpp
-    state_machine_actor.cpp
+    clients/client_connection.cpp
+    lifecycle/node_actor.cpp
+    peers/peer_server.cpp
+    log_store/prompt_log_actor.cpp
+    state_machine/prompt_machine_actor.cpp
+    raft_core/raft_actor.cpp
+    raft_core/raft_clients.cpp
+    raft_core/raft_peers.cpp
+    raft_core/raft_snapshots.cpp
+    lifecycle/replica_storage.cpp
+    snapshot_builder/snapshot_incoming.cpp
+    state_machine/state_machine_actor.cpp
   # CAF's headers cost seconds per file.
   PCH <caf/all.hpp> <caf/io/all.hpp> <spdlog/spdlog.h> <map> <vector> <string>
   LINK kiwi::messages kiwi::raft kiwi::storage kiwi::statemachine kiwi::server CAF::io CAF::core spdlog::spdlog LZ4::lz4)

@@ -4,7 +4,7 @@
 #include <typeinfo>
 #include <utility>
 
-#include "actors/io_turn.hpp"
+#include "actors/runtime/io_turn.hpp"
 #include "actors/storage_errors.hpp"
 #include "messages/assert.hpp"
 #include "messages/fault_points.hpp"

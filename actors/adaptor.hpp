@@ -15,8 +15,8 @@
 #include <mutex>
 #include <optional>
 
-#include "actors/by_token.hpp"
 #include "actors/interfaces.hpp"
+#include "actors/runtime/by_token.hpp"
 
 namespace kiwi {
 

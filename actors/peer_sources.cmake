@@ -1,7 +1,7 @@
 # The peer network: frames over two lanes of TCP to every other node.
 set(KIWI_PEER_SOURCES
-  peer_connection.cpp
-  peer_dialer.cpp
-  peer_hello.cpp
-  peer_out_queue.cpp
-  peer_socket.cpp)
+  peers/peer_connection.cpp
+  net/peer_dialer.cpp
+  peers/peer_hello.cpp
+  peers/peer_out_queue.cpp
+  net/peer_socket.cpp)

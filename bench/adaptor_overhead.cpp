@@ -20,9 +20,9 @@
 #include <vector>
 
 #include "actors/adaptor.hpp"
-#include "actors/io_thread.hpp"
-#include "actors/log_store_actor.hpp"
-#include "actors/prompt_log_actor.hpp"
+#include "actors/log_store/log_store_actor.hpp"
+#include "actors/log_store/prompt_log_actor.hpp"
+#include "actors/runtime/io_thread.hpp"
 #include "actors/storage_errors.hpp"
 
 namespace kiwi {

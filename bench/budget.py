@@ -20,7 +20,7 @@ from servers import CLOCK_TICKS, Kiwi, Redis  # noqa: E402
 from tables import median, number, table  # noqa: E402
 
 PROGRAM = os.path.join(ROOT, "build", "bench", "kiwi-load")
-THREADS = {"kiwi.log": "log store", "kiwi.machine": "state machine"}  # actors/thread_name.hpp
+THREADS = {"kiwi.log": "log store", "kiwi.machine": "state machine"}  # actors/runtime/thread_name.hpp
 SHARES = ("IO, kernel", "IO, own code", "log store", "state machine", "leader's others", "followers", "client", "idle and system",
           "all", "the goal allows")
 STAGES = ("parse", "queue", "core", "log_write", "sync", "network", "apply", "reply")

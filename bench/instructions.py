@@ -24,7 +24,7 @@ sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
 from kiwi.check import eventually  # noqa: E402
 from kiwi.cluster import Cluster, kiwi_node  # noqa: E402
 
-# A node restarts itself with these settings (node/heap.cpp), which would lose valgrind; nothing depends on them here.
+# A node restarts itself with these settings (node/os/heap.cpp), which would lose valgrind; nothing depends on them here.
 HEAP = "glibc.malloc.top_pad=67108864"
 
 

@@ -14,7 +14,7 @@ function(kiwi_compile_alone folder)
   set_source_files_properties(${ARGN} DIRECTORY ${folder} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()
 
-kiwi_compile_alone(actors raft_admin.cpp storage_errors.cpp)
+kiwi_compile_alone(actors raft_core/raft_admin.cpp storage_errors.cpp)
 kiwi_compile_alone(lab/fault command_mutants.cpp command_run.cpp command_shrink.cpp shrink_runs.cpp)
 kiwi_compile_alone(lab/history operation.cpp zones.cpp)
 kiwi_compile_alone(lab/process proxy_verbs.cpp)
@@ -25,8 +25,8 @@ kiwi_compile_alone(lab/world verbs_links.cpp verbs_nodes.cpp)
 kiwi_compile_alone(messages assert.cpp)  # tests put another one in its place
 kiwi_compile_alone(node commands/recover.cpp)
 kiwi_compile_alone(server session_client.cpp)
-kiwi_compile_alone(statemachine commands/scan.cpp restore_directory.cpp verify_snapshots.cpp)
-kiwi_compile_alone(storage log_marker.cpp old_logs/old_database.cpp segments/segment_scan.cpp segments/segment_scrub.cpp verify_files.cpp wal_file.cpp)
+kiwi_compile_alone(statemachine commands/keys/scan.cpp backup/restore_directory.cpp backup/verify_snapshots.cpp)
+kiwi_compile_alone(storage log/log_marker.cpp old_logs/old_database.cpp log/segments/segment_scan.cpp log/segments/segment_scrub.cpp db/verify_files.cpp db/wal_file.cpp)
 kiwi_compile_alone(storage/testing sim_fs.cpp)
 # Where these are inlined into each other, g++ 12 warns falsely about std::variant.
 if(CMAKE_UNITY_BUILD)
@@ -35,17 +35,17 @@ if(CMAKE_UNITY_BUILD)
 endif()
 if(KIWI_BUILD_TESTS)
   kiwi_compile_alone(tests/unit/actors
-    log_store_actor_test.cpp
-    prompt_log_actor_test.cpp
-    prompt_machine_actor_test.cpp
-    raft_admin_test.cpp
-    raft_end_test.cpp
-    raft_lost_leader_test.cpp
-    raft_members_test.cpp
-    state_machine_actor_test.cpp)
+    log_store/log_store_actor_test.cpp
+    log_store/prompt_log_actor_test.cpp
+    state_machine/prompt_machine_actor_test.cpp
+    raft_core/raft_admin_test.cpp
+    raft_core/raft_end_test.cpp
+    raft_core/raft_lost_leader_test.cpp
+    raft_core/raft_members_test.cpp
+    state_machine/state_machine_actor_test.cpp)
   kiwi_compile_alone(tests/unit/lab/history verdict_test.cpp)
   kiwi_compile_alone(tests/unit/lab/run lowered_test.cpp verdicts_test.cpp)
   kiwi_compile_alone(tests/unit/lab/world world_storage_test.cpp)
   kiwi_compile_alone(tests/unit/raft hold_back_test.cpp room_test.cpp transfer_test.cpp)
-  kiwi_compile_alone(tests/unit/statemachine verify_test.cpp write_back_test.cpp)
+  kiwi_compile_alone(tests/unit/statemachine backup/verify_test.cpp engine/write_back_test.cpp)
 endif()

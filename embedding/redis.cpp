@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "messages/codec.hpp"
-#include "statemachine/command_table.hpp"
+#include "statemachine/commands/command_table.hpp"
 
 namespace kiwi {
 

@@ -9,7 +9,7 @@
 #include <thread>
 #include <utility>
 
-#include "statemachine/redis_machine.hpp"
+#include "statemachine/redis/redis_machine.hpp"
 
 namespace kiwi {
 

@@ -7,8 +7,8 @@
 // honest as long as two things hold: flush() claims nothing durable, so that the log is never cut above what
 // could be lost, and replaying gives the same state, which determinism (see kiwi/state_machine.hpp) promises.
 // Opening takes as long as replaying does. A machine with much state writes it to files instead, together
-// with applied_state(), and answers in flush() what has reached the disk; statemachine/redis_machine.hpp
-// does.
+// with applied_state(), and answers in flush() what has reached the disk;
+// statemachine/redis/redis_machine.hpp does.
 
 #include <charconv>
 #include <iostream>

@@ -6,7 +6,7 @@
 
 namespace kiwi {
 
-/// How far the background scrub of one database is (storage/table_scrub.hpp). Counts since it was opened.
+/// How far the background scrub of one database is (storage/db/table_scrub.hpp). Counts since it was opened.
 struct ScrubFigures {
   static constexpr const char* name = "ScrubFigures";
   std::uint64_t rounds = 0;      // over all tables

@@ -1,5 +1,5 @@
-kiwi_library(memory_limit SOURCES memory_limit.cpp)
-kiwi_library(node_options SOURCES config_file.cpp options.cpp random_number.cpp LINK kiwi::messages CLI11::CLI11)
+kiwi_library(memory_limit SOURCES os/memory_limit.cpp)
+kiwi_library(node_options SOURCES config_file.cpp options.cpp os/random_number.cpp LINK kiwi::messages CLI11::CLI11)
 find_package(nlohmann_json 3.11 REQUIRED)
 kiwi_library(node_commands
   SOURCES
@@ -15,7 +15,7 @@ kiwi_library(node_commands
     commands/stopped_directory.cpp
   LINK kiwi::node_options kiwi::actors kiwi::statemachine nlohmann_json::nlohmann_json)
 kiwi_program(kiwi-node
-  SOURCES main.cpp background.cpp descriptors.cpp heap.cpp process.cpp run_node.cpp version.cpp
+  SOURCES main.cpp os/background.cpp os/descriptors.cpp os/heap.cpp os/process.cpp run_node.cpp version.cpp
   LINK kiwi::node_commands kiwi::node_options kiwi::memory_limit kiwi::actors kiwi::statemachine)
 target_compile_definitions(kiwi-node PRIVATE KIWI_VERSION="${PROJECT_VERSION}")
 add_subdirectory(fault)

@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "node/background.hpp"
 #include "node/commands/commands.hpp"
-#include "node/heap.hpp"
 #include "node/options.hpp"
+#include "node/os/background.hpp"
+#include "node/os/heap.hpp"
 #include "node/run_node.hpp"
 
 int main(int argc, char** argv) {

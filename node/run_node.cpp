@@ -15,19 +15,19 @@
 #include <ctime>
 #include <future>
 
-#include "actors/node_actor.hpp"
+#include "actors/lifecycle/node_actor.hpp"
+#include "actors/lifecycle/replica_network.hpp"
 #include "actors/replica_errors.hpp"
-#include "actors/replica_network.hpp"
 #include "actors/storage_errors.hpp"
 #include "messages/assert.hpp"
-#include "node/background.hpp"
-#include "node/descriptors.hpp"
-#include "node/heap.hpp"
-#include "node/memory_limit.hpp"
-#include "node/process.hpp"
-#include "node/random_number.hpp"
-#include "statemachine/redis_machine.hpp"
-#include "storage/backup_staging.hpp"
+#include "node/os/background.hpp"
+#include "node/os/descriptors.hpp"
+#include "node/os/heap.hpp"
+#include "node/os/memory_limit.hpp"
+#include "node/os/process.hpp"
+#include "node/os/random_number.hpp"
+#include "statemachine/redis/redis_machine.hpp"
+#include "storage/snapshot/backup_staging.hpp"
 
 namespace kiwi {
 namespace {

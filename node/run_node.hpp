@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "actors/replica_options.hpp"
+#include "actors/raft_core/replica_options.hpp"
 #include "node/options.hpp"
 
 namespace rocksdb {

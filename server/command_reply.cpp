@@ -6,8 +6,8 @@
 
 #include "server/help.hpp"
 #include "server/words.hpp"
-#include "statemachine/command_docs.hpp"
-#include "statemachine/glob.hpp"
+#include "statemachine/commands/command_docs.hpp"
+#include "statemachine/commands/common/glob.hpp"
 
 namespace kiwi {
 

@@ -2,7 +2,7 @@
 
 #include "messages/client.hpp"
 #include "messages/reply.hpp"
-#include "statemachine/command_table.hpp"
+#include "statemachine/commands/command_table.hpp"
 
 namespace kiwi {
 

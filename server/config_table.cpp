@@ -5,7 +5,7 @@
 
 #include "messages/limits.hpp"
 #include "server/words.hpp"
-#include "statemachine/glob.hpp"
+#include "statemachine/commands/common/glob.hpp"
 
 namespace kiwi {
 

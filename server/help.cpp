@@ -5,8 +5,8 @@
 
 #include "messages/assert.hpp"
 #include "server/words.hpp"
-#include "statemachine/command_arguments.hpp"
-#include "statemachine/command_table.hpp"
+#include "statemachine/commands/command_arguments.hpp"
+#include "statemachine/commands/command_table.hpp"
 
 namespace kiwi {
 

@@ -8,7 +8,7 @@
 #include "messages/client.hpp"
 #include "messages/reply.hpp"
 #include "server/admin_call.hpp"
-#include "statemachine/command_table.hpp"
+#include "statemachine/commands/command_table.hpp"
 
 namespace kiwi {
 

@@ -32,7 +32,7 @@
 #include "server/client_registry.hpp"
 #include "server/environment.hpp"
 #include "server/refusal.hpp"
-#include "statemachine/command_table.hpp"
+#include "statemachine/commands/command_table.hpp"
 
 namespace kiwi {
 

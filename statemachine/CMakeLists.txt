@@ -1,24 +1,24 @@
 kiwi_library(statemachine
   SOURCES
-    backup_folder.cpp
-    command_arguments.cpp
-    command_docs.cpp
-    command_table.cpp
-    commands/expiry_option.cpp
-    commands/float_text.cpp
-    commands/keys_expire.cpp
-    commands/keys_read.cpp
-    commands/keys_write.cpp
-    commands/lcs.cpp
-    commands/object.cpp
+    backup/backup_folder.cpp
+    commands/command_arguments.cpp
+    commands/command_docs.cpp
+    commands/command_table.cpp
+    commands/common/expiry_option.cpp
+    commands/common/float_text.cpp
+    commands/keys/keys_expire.cpp
+    commands/keys/keys_read.cpp
+    commands/keys/keys_write.cpp
+    commands/strings/lcs.cpp
+    commands/keys/object.cpp
     commands/registry.cpp
-    commands/scan.cpp
-    commands/strings_number.cpp
-    commands/strings_read.cpp
-    commands/strings_set.cpp
-    commands/text.cpp
-    data_format.cpp
-    digest.cpp
+    commands/keys/scan.cpp
+    commands/strings/strings_number.cpp
+    commands/strings/strings_read.cpp
+    commands/strings/strings_set.cpp
+    commands/common/text.cpp
+    engine/data_format.cpp
+    redis/digest.cpp
     engine/block_size.cpp
     engine/key_cursor.cpp
     engine/new_table.cpp
@@ -26,21 +26,21 @@ kiwi_library(statemachine
     engine/read_view.cpp
     engine/record_cache.cpp
     engine/write_back.cpp
-    glob.cpp
-    redis_machine_open.cpp
-    restore_directory.cpp
+    commands/common/glob.cpp
+    redis/redis_machine_open.cpp
+    backup/restore_directory.cpp
     state_machine.cpp
-    verify_data.cpp
-    verify_snapshots.cpp
+    backup/verify_data.cpp
+    backup/verify_snapshots.cpp
   FAULT_SOURCES
-    checkpoint.cpp
+    redis/checkpoint.cpp
     engine/database.cpp
     engine/generation.cpp
     engine/key_memory.cpp
     engine/overlay.cpp
-    redis_machine.cpp
-    redis_machine_prompt.cpp
-    redis_machine_snapshots.cpp
-    redis_machine_write.cpp
+    redis/redis_machine.cpp
+    redis/redis_machine_prompt.cpp
+    redis/redis_machine_snapshots.cpp
+    redis/redis_machine_write.cpp
   LINK kiwi::messages kiwi::storage RocksDB::rocksdb-shared)
 target_include_directories(kiwi_statemachine_objects PRIVATE ${XXHASH_INCLUDE_DIR})

@@ -1,25 +1,25 @@
 kiwi_library(storage
   SOURCES
-    backup_staging.cpp
-    crc32c.cpp
-    cut_manifest.cpp
+    snapshot/backup_staging.cpp
+    db/crc32c.cpp
+    db/cut_manifest.cpp
     data_directory.cpp
-    database_env.cpp
-    dir_lock.cpp
-    direct_file.cpp
-    direct_wal_file.cpp
-    disk_space.cpp
-    entry_census.cpp
-    info_log.cpp
-    kept_table.cpp
-    job_pace.cpp
-    log_files.cpp
-    log_format.cpp
-    log_marker.cpp
-    log_members.cpp
-    log_shape.cpp
-    log_store.cpp
-    no_auto_resume.cpp
+    db/database_env.cpp
+    log/dir_lock.cpp
+    fs/direct_file.cpp
+    fs/direct_wal_file.cpp
+    fs/disk_space.cpp
+    log/entry_census.cpp
+    db/info_log.cpp
+    db/kept_table.cpp
+    db/job_pace.cpp
+    fs/log_files.cpp
+    log/log_format.cpp
+    log/log_marker.cpp
+    log/log_members.cpp
+    log/log_shape.cpp
+    log/log_store.cpp
+    db/no_auto_resume.cpp
     old_logs/batch_families.cpp
     old_logs/convert_log.cpp
     old_logs/entry_rows.cpp
@@ -28,33 +28,33 @@ kiwi_library(storage
     old_logs/recycled_wal.cpp
     old_logs/replay_order.cpp
     old_logs/row_format.cpp
-    real_env.cpp
-    segments/record.cpp
-    segments/segment_head.cpp
-    segments/segment_reader.cpp
-    segments/spare_segments.cpp
-    snapshot_files.cpp
-    stepwise_removal.cpp
-    storage_status.cpp
-    table_checksums.cpp
-    verify_files.cpp
-    verify_log.cpp
-    wal_file.cpp
-    zeroed_ahead.cpp
-    zeroes.cpp
-    zeroes_aside.cpp
+    fs/real_env.cpp
+    log/segments/record.cpp
+    log/segments/segment_head.cpp
+    log/segments/segment_reader.cpp
+    log/segments/spare_segments.cpp
+    snapshot/snapshot_files.cpp
+    fs/stepwise_removal.cpp
+    fs/storage_status.cpp
+    db/table_checksums.cpp
+    db/verify_files.cpp
+    log/verify_log.cpp
+    db/wal_file.cpp
+    fs/zeroed_ahead.cpp
+    fs/zeroes.cpp
+    fs/zeroes_aside.cpp
   FAULT_SOURCES
-    durable_dir.cpp
-    durable_order.cpp
+    fs/durable_dir.cpp
+    db/durable_order.cpp
     old_logs/wal_scan.cpp
-    segments/entry_index.cpp
-    segments/segment_files.cpp
-    segments/segment_log.cpp
-    segments/segment_recovery.cpp
-    segments/segment_scan.cpp
-    segments/segment_scrub.cpp
-    snapshot_install.cpp
-    table_scrub.cpp
-    torn_manifest.cpp
+    log/segments/entry_index.cpp
+    log/segments/segment_files.cpp
+    log/segments/segment_log.cpp
+    log/segments/segment_recovery.cpp
+    log/segments/segment_scan.cpp
+    log/segments/segment_scrub.cpp
+    snapshot/snapshot_install.cpp
+    db/table_scrub.cpp
+    db/torn_manifest.cpp
   LINK kiwi::messages RocksDB::rocksdb-shared ISAL::isal)
 add_subdirectory(testing)  # without tests, too: the laboratory runs on it

@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/disk_space.hpp"
-#include "storage/durable_dir.hpp"
-#include "storage/real_env.hpp"
-#include "storage/snapshot_install.hpp"
+#include "storage/fs/disk_space.hpp"
+#include "storage/fs/durable_dir.hpp"
+#include "storage/fs/real_env.hpp"
+#include "storage/snapshot/snapshot_install.hpp"
 
 namespace kiwi::storage {
 

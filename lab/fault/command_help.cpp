@@ -12,7 +12,7 @@ void add_help_command(CLI::App& app, int& exit) {
   CLI::App* command = app.add_subcommand("help", "Explain the language of scenarios: all of it, or one word");
   command->add_option("word", *word, "A verb, predicate, selector, time word or line of the head");
   const auto page = std::make_shared<bool>(false);
-  command->add_flag("--page", *page, "The whole reference as Markdown (docs/lab-verbs.md)");
+  command->add_flag("--page", *page, "The whole reference as Markdown (lab/lab-verbs.md)");
   command->callback([word, page, &exit] {
     if (*page) {
       std::cout << script::reference_page();

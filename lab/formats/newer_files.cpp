@@ -9,11 +9,11 @@
 
 #include "lab/formats/newer_segments.hpp"
 #include "messages/codec.hpp"
-#include "statemachine/data_format.hpp"
-#include "storage/info_log.hpp"
-#include "storage/little_endian.hpp"
-#include "storage/log_format.hpp"
-#include "storage/log_marker.hpp"
+#include "statemachine/engine/data_format.hpp"
+#include "storage/db/info_log.hpp"
+#include "storage/fs/little_endian.hpp"
+#include "storage/log/log_format.hpp"
+#include "storage/log/log_marker.hpp"
 
 namespace kiwi::lab {
 namespace {

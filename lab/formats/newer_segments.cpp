@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "messages/codec.hpp"
-#include "storage/little_endian.hpp"
-#include "storage/log_format.hpp"
-#include "storage/log_marker.hpp"
-#include "storage/segments/record.hpp"
-#include "storage/segments/segment_files.hpp"
-#include "storage/segments/segment_scan.hpp"
+#include "storage/fs/little_endian.hpp"
+#include "storage/log/log_format.hpp"
+#include "storage/log/log_marker.hpp"
+#include "storage/log/segments/record.hpp"
+#include "storage/log/segments/segment_files.hpp"
+#include "storage/log/segments/segment_scan.hpp"
 
 namespace kiwi::lab {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 // THE table of verbs. The parser, its errors, `help`, `explain`, the check of what a backend has, the
-// accounting of faults and the reference page (docs/lab-verbs.md) all read it. A new verb is one row in
+// accounting of faults and the reference page (lab/lab-verbs.md) all read it. A new verb is one row in
 // verbs_table_*.cpp.
 //
 // A verb stands in the table only when something performs it: a backend (Backend::apply) or the runner.

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/client_connection.hpp"
+#include "actors/clients/client_connection.hpp"
 #include "lab/chance.hpp"
 #include "lab/run/backend.hpp"
 

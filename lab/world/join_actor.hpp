@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "actors/join_client.hpp"
+#include "actors/peers/join_client.hpp"
 #include "lab/run/backend.hpp"
 
 namespace kiwi::lab {

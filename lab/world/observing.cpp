@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "actors/adaptor.hpp"
-#include "actors/log_store_actor.hpp"
-#include "actors/prompt_log_actor.hpp"
-#include "actors/raft_actor.hpp"
+#include "actors/log_store/log_store_actor.hpp"
+#include "actors/log_store/prompt_log_actor.hpp"
+#include "actors/raft_core/raft_actor.hpp"
 #include "lab/world/sim_node.hpp"
 
 namespace kiwi::lab {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "actors/peer_hello.hpp"
+#include "actors/peers/peer_hello.hpp"
 #include "messages/codec.hpp"
 #include "messages/fault_points.hpp"
 #include "messages/frame_reader.hpp"

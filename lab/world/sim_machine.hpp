@@ -14,7 +14,7 @@
 
 #include "lab/chance.hpp"
 #include "lab/world/observer.hpp"
-#include "statemachine/redis_machine.hpp"
+#include "statemachine/redis/redis_machine.hpp"
 #include "statemachine/state_machine.hpp"
 
 namespace kiwi::lab {

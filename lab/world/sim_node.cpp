@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "actors/raft_actor.hpp"
+#include "actors/raft_core/raft_actor.hpp"
 #include "actors/replica_errors.hpp"
 #include "actors/storage_errors.hpp"
 #include "lab/world/client_actor.hpp"
@@ -14,7 +14,7 @@
 #include "lab/world/peer_actors.hpp"
 #include "messages/assert.hpp"
 #include "messages/codec.hpp"
-#include "statemachine/redis_machine.hpp"
+#include "statemachine/redis/redis_machine.hpp"
 
 namespace kiwi::lab {
 
@@ -116,7 +116,7 @@ OpenOptions SimNode::open_options() {
   open.new_instance = InstanceId(ChanceStream(options_.seed, entity(), "instance").at(wipes_) | 1);
   open.env = &hardware_->env;
   // Who keeps little of the log also begins a new file of it often, in every other life. That is mostly an
-  // old one (storage/segments/segment_files.hpp).
+  // old one (storage/log/segments/segment_files.hpp).
   if (options_.compaction.keep_bytes <= kSmallLog &&
       happens(ChanceStream(options_.seed, entity(), "log files").at(life_), 0.5))
     open.log_segment_bytes = kSmallLogFile;

@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
-#include "actors/client_connection.hpp"
+#include "actors/clients/client_connection.hpp"
 #include "actors/interfaces.hpp"
-#include "actors/log_group.hpp"
-#include "actors/node_actor.hpp"
+#include "actors/lifecycle/node_actor.hpp"
+#include "actors/log_store/log_group.hpp"
 #include "lab/run/backend.hpp"
 #include "lab/world/client_actor.hpp"
 #include "lab/world/coordinator.hpp"

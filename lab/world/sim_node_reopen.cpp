@@ -1,4 +1,4 @@
-// A simulated node that opens its data again in the same process (actors/node_actor.hpp).
+// A simulated node that opens its data again in the same process (actors/lifecycle/node_actor.hpp).
 
 #include "lab/world/sim_node.hpp"
 

@@ -10,11 +10,11 @@
 #include "node/commands/run.hpp"
 #include "node/commands/stopped_directory.hpp"
 #include "node/options.hpp"
-#include "statemachine/backup_folder.hpp"
-#include "storage/backup_staging.hpp"
-#include "storage/snapshot_files.hpp"
-#include "storage/snapshot_install.hpp"
-#include "storage/verify_log.hpp"
+#include "statemachine/backup/backup_folder.hpp"
+#include "storage/log/verify_log.hpp"
+#include "storage/snapshot/backup_staging.hpp"
+#include "storage/snapshot/snapshot_files.hpp"
+#include "storage/snapshot/snapshot_install.hpp"
 
 namespace kiwi {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "node/commands/progress.hpp"
 #include "storage/data_directory.hpp"
-#include "storage/snapshot_install.hpp"
+#include "storage/snapshot/snapshot_install.hpp"
 
 namespace kiwi {
 namespace {

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "node/commands/command_error.hpp"
-#include "statemachine/verify_data.hpp"
-#include "statemachine/verify_snapshots.hpp"
-#include "storage/verify_log.hpp"
+#include "statemachine/backup/verify_data.hpp"
+#include "statemachine/backup/verify_snapshots.hpp"
+#include "storage/log/verify_log.hpp"
 
 namespace kiwi {
 

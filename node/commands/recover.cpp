@@ -9,14 +9,14 @@
 #include <cinttypes>
 #include <cstdio>
 
-#include "actors/replica_storage.hpp"
+#include "actors/lifecycle/replica_storage.hpp"
 #include "messages/cluster_id.hpp"
 #include "node/commands/inspection.hpp"
 #include "node/commands/run.hpp"
 #include "node/commands/stopped_directory.hpp"
-#include "node/random_number.hpp"
-#include "statemachine/redis_machine.hpp"
-#include "statemachine/restore_directory.hpp"
+#include "node/os/random_number.hpp"
+#include "statemachine/backup/restore_directory.hpp"
+#include "statemachine/redis/redis_machine.hpp"
 
 namespace kiwi {
 namespace {

@@ -1,17 +1,17 @@
-// kiwi-node restore: see statemachine/restore_directory.hpp
+// kiwi-node restore: see statemachine/backup/restore_directory.hpp
 
 #include <cstdio>
 #include <string>
 
-#include "actors/snapshot_manifest_check.hpp"
+#include "actors/snapshot_builder/snapshot_manifest_check.hpp"
 #include "messages/cluster_id.hpp"
 #include "node/commands/inspection.hpp"
 #include "node/commands/progress.hpp"
 #include "node/commands/run.hpp"
 #include "node/options.hpp"
-#include "node/random_number.hpp"
-#include "statemachine/backup_folder.hpp"
-#include "statemachine/restore_directory.hpp"
+#include "node/os/random_number.hpp"
+#include "statemachine/backup/backup_folder.hpp"
+#include "statemachine/backup/restore_directory.hpp"
 
 namespace kiwi {
 namespace {

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "messages/codec.hpp"
-#include "storage/log_files.hpp"
+#include "storage/fs/log_files.hpp"
 
 namespace kiwi::fault {
 namespace {

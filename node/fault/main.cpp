@@ -12,11 +12,11 @@
 
 #include "messages/assert.hpp"
 #include "messages/fault_tables.hpp"
-#include "node/background.hpp"
 #include "node/fault/control.hpp"
 #include "node/fault/disk_control.hpp"
 #include "node/fault/fault_clock.hpp"
 #include "node/fault/fault_options.hpp"
+#include "node/os/background.hpp"
 #include "node/run_node.hpp"
 
 namespace kiwi::fault {

@@ -62,7 +62,7 @@ EXTRA = {
     "messages/codec_archives.hpp": {"cereal/"},
     "messages/content_hash.cpp": {"xxhash.h"},
     "messages/salted_checksum.cpp": {"xxhash.h"},
-    "storage/crc32c.cpp": {"isa-l/"},
+    "storage/db/crc32c.cpp": {"isa-l/"},
     # The abort handler writes to file descriptor 2 itself.
     "messages/assert.cpp": {"posix"},
 }

@@ -1,4 +1,4 @@
-"""docs/lab-coverage.md and what it names agree.
+"""lab/lab-coverage.md and what it names agree.
 
     lab_coverage.py ROOT
 
@@ -11,7 +11,7 @@ import os
 import re
 import sys
 
-PAGE = "docs/lab-coverage.md"
+PAGE = "lab/lab-coverage.md"
 SCENARIOS = "tests/scenarios"
 # How many lines each group of the list has.
 GROUPS = {"T": 18, "L": 18, "M": 17, "R": 14, "S": 19, "D": 21, "G": 21, "C": 22, "A": 16}

@@ -3,8 +3,8 @@
 #include <unordered_map>
 
 #include "messages/assert.hpp"
-#include "statemachine/commands/handler.hpp"
-#include "statemachine/commands/text.hpp"
+#include "statemachine/commands/common/handler.hpp"
+#include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 namespace {

@@ -14,14 +14,14 @@
 #include "statemachine/engine/block_size.hpp"
 #include "statemachine/engine/new_table.hpp"
 #include "statemachine/engine/storage_failure.hpp"
-#include "storage/database_env.hpp"
-#include "storage/durable_dir.hpp"
-#include "storage/info_log.hpp"
-#include "storage/job_pace.hpp"
-#include "storage/kept_table.hpp"
-#include "storage/no_auto_resume.hpp"
-#include "storage/table_checksums.hpp"
-#include "storage/torn_manifest.hpp"
+#include "storage/db/database_env.hpp"
+#include "storage/db/info_log.hpp"
+#include "storage/db/job_pace.hpp"
+#include "storage/db/kept_table.hpp"
+#include "storage/db/no_auto_resume.hpp"
+#include "storage/db/table_checksums.hpp"
+#include "storage/db/torn_manifest.hpp"
+#include "storage/fs/durable_dir.hpp"
 
 namespace kiwi {
 namespace {
@@ -89,7 +89,7 @@ rocksdb::Options rocksdb_options(const DatabaseOptions& options, const std::shar
     o.env = options.env;
   o.create_if_missing = true;
   o.max_background_jobs = 2;
-  o.max_open_files = 256;  // counted in the reserve of node/descriptors.hpp
+  o.max_open_files = 256;  // counted in the reserve of node/os/descriptors.hpp
   o.stats_dump_period_sec = 0;
   o.stats_persist_period_sec = 0;
   o.max_bgerror_resume_count = 0;  // a failed flush is final: the node stops and the log is applied again
@@ -124,7 +124,7 @@ rocksdb::Options rocksdb_options(const DatabaseOptions& options, const std::shar
     o.write_buffer_size = options.write_buffer_bytes;
     o.max_write_buffer_number = 3;
     o.bytes_per_sync = 1u << 20;
-    // What is built between two pauses of the pace (storage/job_pace.hpp): a core is not taken for long.
+    // What is built between two pauses of the pace (storage/db/job_pace.hpp): a core is not taken for long.
     o.writable_file_max_buffer_size = 128u << 10;
     // A table of level 0 is a whole generation of changes (write_back.hpp), so twice RocksDB's number of
     // them: merging them is what large values cost most (docs/experiments.md).

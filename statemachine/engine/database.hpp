@@ -21,8 +21,8 @@
 #include "rocksdb/options.h"
 #include "statemachine/engine/compression_choice.hpp"
 #include "statemachine/engine/row_sink.hpp"
-#include "storage/job_pace.hpp"
-#include "storage/table_scrub.hpp"
+#include "storage/db/job_pace.hpp"
+#include "storage/db/table_scrub.hpp"
 
 namespace kiwi {
 

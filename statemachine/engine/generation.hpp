@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "statemachine/data_format.hpp"
+#include "statemachine/engine/data_format.hpp"
 #include "statemachine/engine/row_sink.hpp"
 
 namespace kiwi {

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string_view>
 
-#include "statemachine/data_format.hpp"
+#include "statemachine/engine/data_format.hpp"
 #include "statemachine/engine/database.hpp"
 
 namespace kiwi {

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "statemachine/data_format.hpp"
+#include "statemachine/engine/data_format.hpp"
 #include "statemachine/engine/generation.hpp"
 
 namespace kiwi {

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string_view>
 
-#include "statemachine/data_format.hpp"
+#include "statemachine/engine/data_format.hpp"
 
 namespace kiwi {
 

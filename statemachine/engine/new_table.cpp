@@ -2,7 +2,7 @@
 
 #include "rocksdb/env.h"
 #include "rocksdb/sst_file_reader.h"
-#include "storage/kept_table.hpp"
+#include "storage/db/kept_table.hpp"
 
 namespace kiwi {
 
@@ -10,8 +10,8 @@ NewTable::NewTable(rocksdb::DB& db, const std::string& dir, CompressionChoice& c
     : db_(db), path_(dir + "/" + storage::kNewTable), compression_(compression), options_(db.GetOptions()) {
   if (!compression.compresses())
     options_.compression = rocksdb::kNoCompression;
-  // As a merge: at the pace of the database's own jobs (storage/job_pace.hpp). The system's cache keeps what
-  // will be read soon.
+  // As a merge: at the pace of the database's own jobs (storage/db/job_pace.hpp). The system's cache keeps
+  // what will be read soon.
   writer_ = std::make_unique<rocksdb::SstFileWriter>(rocksdb::EnvOptions(options_), options_, nullptr, false,
                                                      rocksdb::Env::IO_LOW);
   status_ = writer_->Open(path_);
@@ -32,7 +32,7 @@ void NewTable::remove(std::string_view row) {
     status_ = writer_->Delete({row.data(), row.size()});
 }
 
-/// What RocksDB is about to read, too, but does not ask about (storage/kept_table.hpp). Whatever is wrong
+/// What RocksDB is about to read, too, but does not ask about (storage/db/kept_table.hpp). Whatever is wrong
 /// with it, the database is not damaged: it does not have this table.
 rocksdb::Status NewTable::read_both_ends() const {
   rocksdb::SstFileReader reader(options_);

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "statemachine/data_format.hpp"
+#include "statemachine/engine/data_format.hpp"
 
 namespace kiwi {
 

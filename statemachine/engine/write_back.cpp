@@ -3,7 +3,7 @@
 #include <new>
 
 #include "rocksdb/write_batch.h"
-#include "statemachine/data_format.hpp"
+#include "statemachine/engine/data_format.hpp"
 #include "statemachine/engine/storage_failure.hpp"
 
 namespace kiwi {

@@ -2,10 +2,10 @@
 
 #include <rocksdb/write_batch.h>
 
-#include "storage/little_endian.hpp"
-#include "storage/log_format.hpp"
+#include "storage/db/wal_file.hpp"
+#include "storage/fs/little_endian.hpp"
+#include "storage/log/log_format.hpp"
 #include "storage/old_logs/row_format.hpp"
-#include "storage/wal_file.hpp"
 
 namespace kiwi::storage {
 namespace {

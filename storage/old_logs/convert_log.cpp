@@ -6,15 +6,15 @@
 #include <utility>
 #include <vector>
 
-#include "storage/durable_dir.hpp"
-#include "storage/log_format.hpp"
+#include "storage/db/wal_file.hpp"
+#include "storage/fs/durable_dir.hpp"
+#include "storage/fs/real_env.hpp"
+#include "storage/fs/storage_status.hpp"
+#include "storage/log/log_format.hpp"
+#include "storage/log/segments/segment_files.hpp"
+#include "storage/log/segments/segment_log.hpp"
+#include "storage/log/segments/segment_recovery.hpp"
 #include "storage/old_logs/old_log.hpp"
-#include "storage/real_env.hpp"
-#include "storage/segments/segment_files.hpp"
-#include "storage/segments/segment_log.hpp"
-#include "storage/segments/segment_recovery.hpp"
-#include "storage/storage_status.hpp"
-#include "storage/wal_file.hpp"
 
 namespace kiwi::storage {
 namespace {

@@ -11,8 +11,8 @@
 // Each step is durable before the next, so a crash leaves the old log or the new one.
 
 #include "messages/storage_error.hpp"
-#include "storage/log_marker.hpp"
-#include "storage/log_store.hpp"
+#include "storage/log/log_marker.hpp"
+#include "storage/log/log_store.hpp"
 
 namespace kiwi::storage {
 

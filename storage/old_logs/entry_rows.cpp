@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "storage/little_endian.hpp"
+#include "storage/fs/little_endian.hpp"
 #include "storage/old_logs/row_format.hpp"
 
 namespace kiwi::storage {

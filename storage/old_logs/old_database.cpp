@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/info_log.hpp"
+#include "storage/db/info_log.hpp"
+#include "storage/fs/storage_status.hpp"
 #include "storage/old_logs/replay_order.hpp"
-#include "storage/storage_status.hpp"
 
 namespace kiwi::storage {
 namespace {

@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "messages/fault_points.hpp"
-#include "storage/cut_manifest.hpp"
-#include "storage/entry_census.hpp"
+#include "storage/db/cut_manifest.hpp"
+#include "storage/fs/real_env.hpp"
+#include "storage/fs/storage_status.hpp"
+#include "storage/log/entry_census.hpp"
 #include "storage/old_logs/entry_rows.hpp"
 #include "storage/old_logs/recycled_wal.hpp"
 #include "storage/old_logs/wal_scan.hpp"
-#include "storage/real_env.hpp"
-#include "storage/storage_status.hpp"
 
 namespace kiwi::storage {
 namespace {

@@ -15,8 +15,8 @@
 
 #include "messages/entry.hpp"
 #include "messages/storage_error.hpp"
-#include "storage/log_marker.hpp"
-#include "storage/log_store.hpp"
+#include "storage/log/log_marker.hpp"
+#include "storage/log/log_store.hpp"
 #include "storage/old_logs/old_database.hpp"
 
 namespace kiwi::storage {

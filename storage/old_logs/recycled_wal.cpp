@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "messages/codec.hpp"
-#include "storage/little_endian.hpp"
-#include "storage/wal_file.hpp"
+#include "storage/db/wal_file.hpp"
+#include "storage/fs/little_endian.hpp"
 
 namespace kiwi::storage {
 namespace {

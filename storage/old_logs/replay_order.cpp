@@ -2,7 +2,7 @@
 
 #include <rocksdb/write_batch.h>
 
-#include "storage/little_endian.hpp"
+#include "storage/fs/little_endian.hpp"
 
 namespace kiwi::storage {
 

@@ -1,8 +1,8 @@
 #include "storage/old_logs/row_format.hpp"
 
 #include "messages/assert.hpp"
-#include "storage/little_endian.hpp"
-#include "storage/log_format.hpp"
+#include "storage/fs/little_endian.hpp"
+#include "storage/log/log_format.hpp"
 
 namespace kiwi::storage {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "messages/fault_points.hpp"
+#include "storage/db/wal_file.hpp"
 #include "storage/old_logs/batch_families.hpp"
-#include "storage/wal_file.hpp"
 
 namespace kiwi::storage {
 namespace {

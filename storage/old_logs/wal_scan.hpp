@@ -31,8 +31,8 @@
 #include <optional>
 #include <string>
 
-#include "storage/log_format.hpp"
-#include "storage/log_marker.hpp"
+#include "storage/log/log_format.hpp"
+#include "storage/log/log_marker.hpp"
 
 namespace kiwi::storage {
 

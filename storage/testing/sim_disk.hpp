@@ -101,8 +101,8 @@ class SimDisk {
   /// copy.
   SimDisk after_kill() const;
   /// Write-ahead-log files of the log end in zeroes up to the next multiple of this, as those of a process
-  /// that wrote zeroes ahead and died (storage/zeroed_ahead.hpp). Here no process does: there is no journal
-  /// to spare.
+  /// that wrote zeroes ahead and died (storage/fs/zeroed_ahead.hpp). Here no process does: there is no
+  /// journal to spare.
   void zero_ahead(std::uint64_t stretch_bytes);
 
   // --- Files and names. Those that return bool: false when the name, or its directory, is not there.

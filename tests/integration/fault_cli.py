@@ -194,8 +194,8 @@ def words_about_scripts(_options):
         said(lab("help"), "cluster", "crash", "expect")
         said(lab("help", "crash"), "crash NODES", "kill -9")
         said(lab("mutants", "--list"), "vote_before_sync", "election.won")
-        with open(os.path.join(SCENARIOS, "..", "..", "docs", "lab-verbs.md"), encoding="utf-8") as page:
-            expect_equal(lab("help", "--page").stdout, page.read(), "docs/lab-verbs.md is what help --page says")
+        with open(os.path.join(SCENARIOS, "..", "..", "lab", "lab-verbs.md"), encoding="utf-8") as page:
+            expect_equal(lab("help", "--page").stdout, page.read(), "lab/lab-verbs.md is what help --page says")
 
 
 def random_runs(_options):

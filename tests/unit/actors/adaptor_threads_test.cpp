@@ -5,7 +5,7 @@
 #include <future>
 
 #include "actors/adaptor.hpp"
-#include "actors/io_thread.hpp"
+#include "actors/runtime/io_thread.hpp"
 
 namespace kiwi::test {
 namespace {

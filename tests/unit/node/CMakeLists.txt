@@ -1,1 +1,1 @@
-kiwi_test(node_test SOURCES heap_gauge_test.cpp memory_limit_test.cpp trim_pace_test.cpp LINK kiwi::memory_limit)
+kiwi_test(node_test SOURCES os/heap_gauge_test.cpp os/memory_limit_test.cpp os/trim_pace_test.cpp LINK kiwi::memory_limit)

@@ -1,6 +1,6 @@
-#include "statemachine/command_docs.hpp"
+#include "statemachine/commands/command_docs.hpp"
 
-#include "statemachine/command_arguments.hpp"
+#include "statemachine/commands/command_arguments.hpp"
 #include "tests/unit/server/server_fixture.hpp"
 
 namespace kiwi::testing {

@@ -1,4 +1,4 @@
-#include "statemachine/command_table.hpp"
+#include "statemachine/commands/command_table.hpp"
 
 #include <algorithm>
 #include <set>

@@ -1,24 +1,24 @@
 kiwi_test(statemachine_test
   SOURCES
-    backup_test.cpp
-    generation_test.cpp
-    glob_test.cpp
-    key_memory_test.cpp
-    keys_test.cpp
+    backup/backup_test.cpp
+    engine/generation_test.cpp
+    commands/common/glob_test.cpp
+    engine/key_memory_test.cpp
+    commands/keys/keys_test.cpp
     machine_fixture.cpp
-    new_table_test.cpp
-    open_test.cpp
-    own_copy_test.cpp
-    prompt_test.cpp
-    queries_test.cpp
+    engine/new_table_test.cpp
+    redis/open_test.cpp
+    engine/own_copy_test.cpp
+    redis/prompt_test.cpp
+    redis/queries_test.cpp
     random_history.cpp
-    read_demand_test.cpp
-    record_cache_test.cpp
-    replay_test.cpp
-    simulated_test.cpp
-    snapshot_test.cpp
-    strings_test.cpp
-    time_test.cpp
-    verify_test.cpp
-    write_back_test.cpp
+    engine/read_demand_test.cpp
+    engine/record_cache_test.cpp
+    redis/replay_test.cpp
+    redis/simulated_test.cpp
+    redis/snapshot_test.cpp
+    commands/strings/strings_test.cpp
+    redis/time_test.cpp
+    backup/verify_test.cpp
+    engine/write_back_test.cpp
   LINK kiwi::statemachine)

@@ -12,7 +12,7 @@
 
 #include "messages/codec.hpp"
 #include "messages/resp_writer.hpp"
-#include "statemachine/redis_machine.hpp"
+#include "statemachine/redis/redis_machine.hpp"
 
 namespace kiwi::test {
 

@@ -1,82 +1,82 @@
 kiwi_test(storage_log_store_test
-  SOURCES log_store_test.cpp
+  SOURCES log/log_store_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_segment_damage_test
-  SOURCES segments/segment_damage_test.cpp
+  SOURCES log/segments/segment_damage_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_convert_log_test
   SOURCES old_logs/convert_log_test.cpp
   LINK kiwi::storage kiwi::storage_testing)
 target_compile_definitions(storage_convert_log_test PRIVATE KIWI_OLD_LOGS="${CMAKE_CURRENT_SOURCE_DIR}/old_logs")
 kiwi_test(storage_record_test
-  SOURCES segments/record_test.cpp segments/entry_index_test.cpp
+  SOURCES log/segments/record_test.cpp log/segments/entry_index_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_segment_scrub_test
-  SOURCES segments/segment_scrub_test.cpp
+  SOURCES log/segments/segment_scrub_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_crc32c_test
-  SOURCES crc32c_test.cpp
+  SOURCES db/crc32c_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_torn_manifest_test
-  SOURCES torn_manifest_test.cpp
+  SOURCES db/torn_manifest_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_zeroes_aside_test
-  SOURCES zeroes_aside_test.cpp
+  SOURCES fs/zeroes_aside_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_stepwise_removal_test
-  SOURCES stepwise_removal_test.cpp
+  SOURCES fs/stepwise_removal_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_job_pace_test
-  SOURCES job_pace_test.cpp
+  SOURCES db/job_pace_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_verify_log_test
-  SOURCES verify_log_test.cpp
+  SOURCES log/verify_log_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_log_power_failure_test
-  SOURCES log_power_failure_test.cpp
+  SOURCES log/log_power_failure_test.cpp
   LINK kiwi::storage kiwi::storage_testing)
 kiwi_test(storage_new_cluster_test
-  SOURCES new_cluster_test.cpp
+  SOURCES log/new_cluster_test.cpp
   LINK kiwi::storage kiwi::storage_testing)
 kiwi_test(storage_kept_table_test
-  SOURCES kept_table_test.cpp
+  SOURCES db/kept_table_test.cpp
   LINK kiwi::storage kiwi::storage_testing)
 kiwi_test(storage_log_disk_fault_test
-  SOURCES log_disk_fault_test.cpp
+  SOURCES log/log_disk_fault_test.cpp
   LINK kiwi::storage kiwi::storage_testing)
 kiwi_test(storage_log_space_test
-  SOURCES log_space_test.cpp
+  SOURCES log/log_space_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_table_scrub_test
-  SOURCES table_scrub_test.cpp
+  SOURCES db/table_scrub_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_log_segments_test
-  SOURCES segments/log_segments_test.cpp
+  SOURCES log/segments/log_segments_test.cpp
   LINK kiwi::storage kiwi::storage_testing)
 kiwi_test(storage_sim_power_cut_test
-  SOURCES sim_power_cut_test.cpp
+  SOURCES testing/sim_power_cut_test.cpp
   LINK kiwi::storage kiwi::storage_testing)
 kiwi_test(storage_sim_data_power_cut_test
-  SOURCES sim_data_power_cut_test.cpp
+  SOURCES testing/sim_data_power_cut_test.cpp
   LINK kiwi::statemachine kiwi::storage_testing)
 kiwi_test(storage_sim_fault_fs_test
-  SOURCES sim_fault_fs_test.cpp
+  SOURCES testing/sim_fault_fs_test.cpp
   LINK kiwi::storage kiwi::storage_testing)
 kiwi_test(storage_sim_fault_test
-  SOURCES sim_fault_test.cpp
+  SOURCES testing/sim_fault_test.cpp
   LINK kiwi::storage kiwi::storage_testing)
 kiwi_test(storage_restore_power_cut_test
-  SOURCES restore_power_cut_test.cpp
+  SOURCES ../statemachine/backup/restore_power_cut_test.cpp
     ${PROJECT_SOURCE_DIR}/tests/unit/statemachine/machine_fixture.cpp
   LINK kiwi::statemachine kiwi::storage_testing)
 kiwi_test(storage_log_members_test
-  SOURCES log_members_test.cpp
+  SOURCES log/log_members_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_zeroed_ahead_test
-  SOURCES zeroed_ahead_test.cpp
+  SOURCES fs/zeroed_ahead_test.cpp
   LINK kiwi::storage)
 kiwi_test(storage_direct_wal_file_test
-  SOURCES direct_wal_file_test.cpp
+  SOURCES fs/direct_wal_file_test.cpp
   LINK kiwi::storage)
 
 # The longest begin first, or one CPU would be idle at the end.

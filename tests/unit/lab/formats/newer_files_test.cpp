@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>
 
-#include "statemachine/data_format.hpp"
-#include "storage/log_store.hpp"
+#include "statemachine/engine/data_format.hpp"
+#include "storage/log/log_store.hpp"
 #include "storage/testing/sim_env.hpp"
 
 namespace kiwi::lab {

@@ -143,12 +143,12 @@ options
   EXPECT_EQ(help("crush").error(), "no help on 'crush'; did you mean 'crash'?");
 }
 
-// Written anew with: kiwi-fault help --page > docs/lab-verbs.md
+// Written anew with: kiwi-fault help --page > lab/lab-verbs.md
 TEST(Tables, TheReferencePageIsWhatTheTablesSay) {
-  std::ifstream file(KIWI_SOURCE_DIR "/docs/lab-verbs.md");
+  std::ifstream file(KIWI_SOURCE_DIR "/lab/lab-verbs.md");
   std::ostringstream text;
   text << file.rdbuf();
-  EXPECT_TRUE(text.str() == reference_page()) << "docs/lab-verbs.md is not what the tables give";
+  EXPECT_TRUE(text.str() == reference_page()) << "lab/lab-verbs.md is not what the tables give";
 }
 
 }  // namespace

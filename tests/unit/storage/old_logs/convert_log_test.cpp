@@ -9,10 +9,10 @@
 #include <random>
 
 #include "messages/codec.hpp"
+#include "storage/log/verify_log.hpp"
 #include "storage/testing/power_cut.hpp"
-#include "storage/verify_log.hpp"
-#include "tests/unit/storage/damaged_log.hpp"
-#include "tests/unit/storage/sim_node.hpp"
+#include "tests/unit/storage/log/damaged_log.hpp"
+#include "tests/unit/storage/log/sim_node.hpp"
 
 namespace kiwi::storage {
 namespace {

@@ -1,0 +1,87 @@
+#pragma once
+
+// A client's connection over TCP: the socket around ClientConnection. Belongs to the Redis server's actor
+// (redis_server.cpp) and lives on CAF's IO thread. A connection that is full is not read, so TCP holds the
+// client back.
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "actors/clients/client_connection.hpp"
+#include "actors/net/peer_socket.hpp"
+
+namespace kiwi {
+
+/// What a client's socket needs of the actor that owns it. `client` is its ClientConnection::id().
+class ClientHost {
+ public:
+  virtual ~ClientHost() = default;
+  virtual std::uint64_t now_ms() const = 0;
+  /// The socket waits for these events of epoll from now on.
+  virtual void wait_for(int fd, std::uint64_t client, std::uint32_t events) = 0;
+  /// As ClientTransport. `done` is not called any more once the socket has ended.
+  virtual void ask(std::uint64_t client, const ReplicaQuestion& question,
+                   std::function<void(const ReplicaAnswer&)> done) = 0;
+  virtual std::string render(const caf::error& error) const = 0;
+  virtual void give_up_after(std::uint64_t client, std::chrono::milliseconds limit) = 0;
+  /// It may be destroyed as soon as none of its functions is running.
+  virtual void ended(std::uint64_t client) = 0;
+};
+
+class ClientSocket final : public ClientTransport {
+ public:
+  /// `host` must live longer, and waits for kReading.
+  ClientSocket(ClientHost& host, OwnedSocket socket, std::shared_ptr<RedisShared> shared);
+
+  static const std::uint32_t kReading;
+  static constexpr std::size_t kLeastBytes = 4 << 10;  // of one read
+  static constexpr std::size_t kMostBytes = 64 << 10;
+
+  /// What each of so many clients may bring at once when it is `most` together, or a little more. Never
+  /// nothing: that would look like the end of what the client sends.
+  static std::size_t part_of(std::size_t most, std::size_t clients) {
+    return std::clamp(most / std::max<std::size_t>(clients, 1), kLeastBytes, kMostBytes);
+  }
+
+  int fd() const { return socket_.fd(); }
+  ClientConnection& connection() { return connection_; }
+  bool ended() const { return ended_; }
+  /// Something happened: `events` as epoll has them. `buffer` is for what is read.
+  void ready(std::uint32_t events, std::span<char> buffer);
+
+  // --- ClientTransport
+  std::uint64_t now_ms() const override { return host_.now_ms(); }
+  void submit() override {}  // the host does, at the end of each turn
+  void ask(const ReplicaQuestion& question, std::function<void(const ReplicaAnswer&)> done) override {
+    host_.ask(connection_.id(), question, std::move(done));
+  }
+  std::string render(const caf::error& error) const override { return host_.render(error); }
+  std::size_t write(std::string_view bytes) override;
+  void room() override;
+  void give_up_after(std::chrono::milliseconds limit) override {
+    host_.give_up_after(connection_.id(), limit);
+  }
+  void hang_up() override;
+  void end() override;
+
+ private:
+  void read(std::span<char> buffer, bool broken);
+  void write_on();
+  void wait_for(std::uint32_t events);
+
+  ClientHost& host_;
+  OwnedSocket socket_;
+  std::uint32_t waits_for_ = kReading;
+  ByteQueue unsent_;  // what the kernel has not taken yet
+  bool input_over_ = false;
+  bool ended_ = false;
+  ClientConnection connection_;
+};
+
+}  // namespace kiwi
