@@ -1,18 +1,12 @@
 #include <algorithm>
-#include <cstdio>
 
+#include "messages/hex.hpp"
 #include "server/info.hpp"
 #include "server/node_status.hpp"
 
 namespace kiwi {
 
 namespace {
-
-std::string hex(std::uint64_t value) {
-  char digits[17];
-  std::snprintf(digits, sizeof digits, "%016llx", static_cast<unsigned long long>(value));
-  return digits;
-}
 
 std::string ids(const std::vector<NodeId>& nodes) {
   std::string out;

@@ -20,14 +20,6 @@ kiwi_library(storage
     log/log_shape.cpp
     log/log_store.cpp
     db/no_auto_resume.cpp
-    old_logs/batch_families.cpp
-    old_logs/convert_log.cpp
-    old_logs/entry_rows.cpp
-    old_logs/old_database.cpp
-    old_logs/old_log.cpp
-    old_logs/recycled_wal.cpp
-    old_logs/replay_order.cpp
-    old_logs/row_format.cpp
     fs/real_env.cpp
     log/segments/record.cpp
     log/segments/segment_head.cpp
@@ -46,7 +38,6 @@ kiwi_library(storage
   FAULT_SOURCES
     fs/durable_dir.cpp
     db/durable_order.cpp
-    old_logs/wal_scan.cpp
     log/segments/entry_index.cpp
     log/segments/segment_files.cpp
     log/segments/segment_log.cpp

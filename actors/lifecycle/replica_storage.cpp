@@ -185,9 +185,6 @@ Result<OpenedReplica> open_replica(const OpenOptions& o) {
   opened.identity = recovered.identity;
   opened.bindings = recovered.bindings;
   opened.torn_bytes = recovered.torn_bytes;
-  if (recovered.converted_from != 0)
-    opened.notes.push_back("the log was converted from format " + std::to_string(recovered.converted_from) +
-                           " to " + std::to_string(storage::kLogFormatVersion));
 
   auto& r = opened.restored;
   r.vote = recovered.vote;

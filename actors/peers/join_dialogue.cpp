@@ -1,22 +1,16 @@
 #include "actors/peers/join_dialogue.hpp"
 
-#include <cstdio>
 #include <utility>
 
 #include "actors/peers/peer_hello.hpp"
 #include "messages/assert.hpp"
+#include "messages/hex.hpp"
 
 namespace kiwi {
 namespace {
 
 constexpr JoinDialogue::Clock kPause{250};  // between two rounds through the targets
 constexpr int kMaxRedirects = 8;            // in a row
-
-std::string hex(std::uint64_t value) {
-  char digits[17];
-  std::snprintf(digits, sizeof digits, "%016llx", static_cast<unsigned long long>(value));
-  return digits;
-}
 
 }  // namespace
 

@@ -3,10 +3,10 @@
 
 #include <spdlog/spdlog.h>
 
-#include <cstdio>
 #include <utility>
 
 #include "actors/raft_core/raft_actor.hpp"
+#include "messages/hex.hpp"
 
 namespace kiwi {
 
@@ -46,12 +46,6 @@ bool passes_soon(ChangeRefusal::Kind kind) {
       break;
   }
   return false;
-}
-
-std::string hex(std::uint64_t value) {
-  char digits[17];
-  std::snprintf(digits, sizeof digits, "%016llx", static_cast<unsigned long long>(value));
-  return digits;
 }
 
 }  // namespace

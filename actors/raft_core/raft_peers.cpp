@@ -1,22 +1,14 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 #include "actors/raft_core/raft_actor.hpp"
 #include "messages/cluster_id.hpp"
 #include "messages/fault_points.hpp"
+#include "messages/hex.hpp"
 
 namespace kiwi {
-
-namespace {
-std::string hex16(std::uint64_t value) {
-  char digits[17];
-  std::snprintf(digits, sizeof digits, "%016llx", static_cast<unsigned long long>(value));
-  return digits;
-}
-}  // namespace
 
 void RaftState::from_peer(FromPeer& m) {
   read_clocks();
@@ -90,8 +82,8 @@ caf::result<HelloVerdict> RaftState::hello(const HelloQuestion& m) {
   }
   if (h.cluster != options.cluster)
     return refuse_with("another cluster: node " + to_string(options.id) + " belongs to " +
-                       hex16(options.cluster.value) + ", node " + to_string(h.node) + " to " +
-                       hex16(h.cluster.value) + "; their members, addresses or token differ");
+                       hex(options.cluster.value) + ", node " + to_string(h.node) + " to " +
+                       hex(h.cluster.value) + "; their members, addresses or token differ");
   if (h.target != options.id)
     return refuse_with("this is node " + to_string(options.id) + ", not node " + to_string(h.target));
   if (h.node == options.id)
@@ -150,7 +142,7 @@ void RaftState::accept_invitation(const Hello& from) {
   if (std::exchange(bootstrapping, true))
     return;
   options.log->info("event=cluster_joining node={} cluster={} invited_by={}", options.id.value,
-                    hex16(from.cluster.value), from.node.value);
+                    hex(from.cluster.value), from.node.value);
   // Durable first: a restart must find the cluster that may count on this node's acknowledgements.
   self->request(storage, caf::infinite, AdoptCluster{from.cluster, Membership{}})
       .then(

@@ -95,7 +95,7 @@ def whole(report, results, common):
     text += "## By kiwi-load, one node, 100 B\n\n" + floors_table(results, "kiwi-1") + "\n"
     if large := large_values_table(results, servers):
         text += "## The rate with 1 KiB, as a share of that with 100 B\n\n" + large + "\n"
-        text += "The two sizes of a round are minutes apart. `bench/value_size.py` takes them in turns.\n\n"
+        text += "The two sizes of a round are minutes apart.\n\n"
     if report.get("etcd"):
         rounds = report["etcd"]
         text += ("## etcd, and Kiwi with as many connections\n\netcd by `etcdctl check perf --load xl` (1,000 clients, keys of 256 "

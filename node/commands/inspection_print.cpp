@@ -1,9 +1,8 @@
 // An inspection as text for people and as JSON for programs.
 
-#include <cinttypes>
-#include <cstdio>
 #include <nlohmann/json.hpp>
 
+#include "messages/hex.hpp"
 #include "node/commands/inspection.hpp"
 #include "node/commands/progress.hpp"
 
@@ -13,12 +12,6 @@ namespace {
 using nlohmann::ordered_json;
 
 /// As INFO shows ids.
-std::string hex(std::uint64_t x) {
-  char text[17];
-  std::snprintf(text, sizeof text, "%016" PRIx64, x);
-  return text;
-}
-
 const char* to_string(SnapshotFolder::Kind kind) {
   switch (kind) {
     case SnapshotFolder::Kind::built:

@@ -6,11 +6,11 @@
 // holds.
 
 #include <algorithm>
-#include <cinttypes>
 #include <cstdio>
 
 #include "actors/lifecycle/replica_storage.hpp"
 #include "messages/cluster_id.hpp"
+#include "messages/hex.hpp"
 #include "node/commands/inspection.hpp"
 #include "node/commands/run.hpp"
 #include "node/commands/stopped_directory.hpp"
@@ -20,12 +20,6 @@
 
 namespace kiwi {
 namespace {
-
-std::string hex(std::uint64_t x) {
-  char text[17];
-  std::snprintf(text, sizeof text, "%016" PRIx64, x);
-  return text;
-}
 
 /// Whether what lies here is enough to go on alone.
 CommandResult<void> refuse_hurt(const Inspection& i) {

@@ -8,8 +8,8 @@ class logger;
 
 namespace kiwi {
 
-/// Descriptors that are not for clients: the data database (256 open tables), an old log while it is
-/// converted (as many), segments, files on their way out (storage/fs/stepwise_removal.hpp), peers, logs.
+/// Descriptors that are not for clients: the data database (256 open tables), a second one for a
+/// snapshot (as many), segments, files on their way out (storage/fs/stepwise_removal.hpp), peers, logs.
 inline constexpr std::uint64_t kReservedDescriptors = 672;
 
 /// Raises the soft limit of open files as far as needed and allowed. Answers how many clients fit: `wanted`,

@@ -1,7 +1,6 @@
 #pragma once
 
-// Values that are in a log of any format. Where they lie: segments/record.hpp for format 5, which is written,
-// and old_logs/row_format.hpp for those before it, which are converted.
+// The values that records of the log hold. Where they lie: segments/record.hpp.
 //
 //   state     sealed { instance u64, serial u64, vote.term u64, vote.voted_for u64, purged.term u64,
 //                      purged.index u64, last.term u64, last.index u64, bindings u64 }
@@ -27,9 +26,6 @@
 #include "storage/log/log_store.hpp"
 
 namespace kiwi::storage {
-
-/// From here on a log is no database.
-inline constexpr std::uint32_t kFirstFormatOfSegments = 5;
 
 inline constexpr std::string_view kStateKey = "s";
 inline constexpr std::string_view kIdentityKey = "i";

@@ -1,13 +1,12 @@
 #include "storage/log/log_marker.hpp"
 
 #include <algorithm>
-#include <cinttypes>
-#include <cstdio>
 #include <sstream>
 #include <string_view>
 #include <vector>
 
 #include "messages/codec.hpp"
+#include "messages/hex.hpp"
 #include "storage/fs/durable_dir.hpp"
 #include "storage/fs/storage_status.hpp"
 #include "storage/log/log_format.hpp"
@@ -19,18 +18,9 @@ constexpr const char* kFirstLine = "kiwi log store";
 constexpr Doing kOpening{StorageSubject::identity, StorageVerb::open, StorageOutcome::not_written};
 constexpr Doing kCreating{StorageSubject::identity, StorageVerb::write, StorageOutcome::unknown};
 
-std::string hex(std::uint64_t x) {
-  char text[17];
-  std::snprintf(text, sizeof(text), "%016" PRIx64, x);
-  return text;
-}
-
 std::string marker_text(const LogMarker& marker) {
-  auto text = std::string(kFirstLine) + "\nformat " + std::to_string(marker.format) + "\ninstance " +
-              hex(marker.instance.value) + "\n";
-  if (marker.format >= kFirstFormatOfSegments) {
-    text += "salt " + hex(marker.salt) + "\n";
-  }
+  const auto text = std::string(kFirstLine) + "\nformat " + std::to_string(marker.format) + "\ninstance " +
+                    hex(marker.instance.value) + "\nsalt " + hex(marker.salt) + "\n";
   return text + "checksum " + hex(checksum64(text)) + "\n";
 }
 
@@ -143,11 +133,18 @@ Result<LogMarker> read_marker(rocksdb::Env& env, const std::string& dir) {
   if (first_line != kFirstLine || word != "format") {
     return tl::unexpected(make_error(kOpening, StorageKind::mismatch, path + ": not a kiwi log store"));
   }
-  if (format < kOldestLogFormatVersion || format > kLogFormatVersion) {
+  if (format < kOldestLogFormatVersion) {
     return tl::unexpected(
         make_error(kOpening, StorageKind::mismatch,
-                   path + ": format " + std::to_string(format) + ", this program knows only " +
-                       std::to_string(kOldestLogFormatVersion) + " to " + std::to_string(kLogFormatVersion)));
+                   path + ": log format " + std::to_string(format) +
+                       " was never released and is not supported; the oldest supported is " +
+                       std::to_string(kOldestLogFormatVersion)));
+  }
+  if (format > kLogFormatVersion) {
+    return tl::unexpected(make_error(kOpening, StorageKind::mismatch,
+                                     path + ": format " + std::to_string(format) +
+                                         ", this program knows only up to " +
+                                         std::to_string(kLogFormatVersion)));
   }
   std::uint64_t instance = 0;
   lines >> word >> std::hex >> instance;
@@ -155,11 +152,9 @@ Result<LogMarker> read_marker(rocksdb::Env& env, const std::string& dir) {
     return tl::unexpected(make_error(kOpening, StorageKind::corruption, path + ": no instance"));
   }
   std::uint64_t salt = 0;
-  if (format >= kFirstFormatOfSegments) {
-    lines >> word >> std::hex >> salt;
-    if (!lines || word != "salt") {
-      return tl::unexpected(make_error(kOpening, StorageKind::corruption, path + ": no salt"));
-    }
+  lines >> word >> std::hex >> salt;
+  if (!lines || word != "salt") {
+    return tl::unexpected(make_error(kOpening, StorageKind::corruption, path + ": no salt"));
   }
   return LogMarker{format, InstanceId(instance), salt};
 }

@@ -5,7 +5,7 @@
 //   DIR/log/KIWI-LOG, text:     kiwi log store
 //                               format 5
 //                               instance 0123456789abcdef
-//                               salt 0123456789abcdef         (since format 5)
+//                               salt 0123456789abcdef
 //                               checksum 0123456789abcdef     (checksum64 of the lines above)
 //
 // create() first writes KIWI-CREATING, then makes the log, then writes KIWI-LOG, then removes

@@ -11,7 +11,6 @@
 #include "storage/log/log_format.hpp"
 #include "storage/log/log_marker.hpp"
 #include "storage/log/segments/segment_log.hpp"
-#include "storage/old_logs/convert_log.hpp"
 
 namespace kiwi::storage {
 namespace {
@@ -57,7 +56,7 @@ Result<std::unique_ptr<LogStore>> LogStore::open(const LogStoreOptions& options,
   if (auto made = require_made(options.dir, kind_of_dir(env, options.dir)); !made) {
     return tl::unexpected(made.error());
   }
-  auto marker = read_marker(env, options.dir);
+  const auto marker = read_marker(env, options.dir);
   if (!marker) {
     return tl::unexpected(marker.error());
   }
@@ -73,22 +72,7 @@ Result<std::unique_ptr<LogStore>> LogStore::open(const LogStoreOptions& options,
   if (!status.ok()) {
     return tl::unexpected(to_error(status, kOpening, options.dir));
   }
-  const auto format = marker->format;
-  std::uint64_t torn_bytes = 0;
-  if (format < kFirstFormatOfSegments) {
-    const auto converted = convert_log(options, *marker);
-    if (!converted) {
-      return tl::unexpected(converted.error());
-    }
-    marker = converted->marker;
-    torn_bytes = converted->torn_bytes;
-  } else if (auto removed = remove_old_log(options); !removed) {
-    return tl::unexpected(removed.error());
-  }
-  auto log = SegmentLog::open(options, *marker, std::move(*lock), recovered);
-  recovered.converted_from = format < kFirstFormatOfSegments ? format : 0;
-  recovered.torn_bytes += torn_bytes;
-  return log;
+  return SegmentLog::open(options, *marker, std::move(*lock), recovered);
 }
 
 }  // namespace kiwi::storage

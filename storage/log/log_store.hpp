@@ -2,8 +2,7 @@
 
 // The durable log of one replica: entries, vote, purge point, identity, peer bindings.
 // Knows nothing of Raft's protocol. Not thread-safe: one owner, the log store actor (or its thread).
-// It consists of segments (segments/segment_log.hpp). Directories of format 4 and before, which hold a
-// RocksDB, are converted when they are opened (old_logs/convert_log.hpp).
+// It consists of segments (segments/segment_log.hpp).
 
 #include <cstdint>
 #include <memory>
@@ -39,9 +38,9 @@ struct Identity {
   std::string origin;
 };
 
-/// What is written, and the oldest that open() can convert.
+/// What is written, and the oldest that open() reads. Formats 1 to 4 were never released.
 inline constexpr std::uint32_t kLogFormatVersion = 5;
-inline constexpr std::uint32_t kOldestLogFormatVersion = 1;
+inline constexpr std::uint32_t kOldestLogFormatVersion = 5;
 
 struct LogStoreOptions {
   std::string dir;              // DIR/log
@@ -72,8 +71,7 @@ struct Recovered {
   std::vector<std::pair<LogId, Membership>> memberships;
   std::vector<PeerBinding> bindings;
   std::uint64_t last_stamp_ms = 0;
-  std::uint64_t torn_bytes = 0;      // cut from the end
-  std::uint32_t converted_from = 0;  // the format that it had; 0: it had this one
+  std::uint64_t torn_bytes = 0;  // cut from the end
   std::uint64_t entries = 0;
   std::vector<LogMark> marks;     // of the entries that are there
   std::uint64_t entry_bytes = 0;  // weight_bytes of all entries, in the marks' count: of the last one

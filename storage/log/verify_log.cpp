@@ -14,7 +14,6 @@
 #include "storage/log/segments/segment_files.hpp"
 #include "storage/log/segments/segment_recovery.hpp"
 #include "storage/log/segments/segment_scan.hpp"
-#include "storage/old_logs/old_log.hpp"
 
 namespace kiwi::storage {
 namespace {
@@ -36,26 +35,6 @@ std::vector<SegmentFault> faults_in_all(rocksdb::Env& env, const LogStoreOptions
     }
   }
   return faults;
-}
-
-/// The next start converts it (old_logs/convert_log.hpp).
-void verify_old(const LogStoreOptions& options, const LogMarker& marker, LogReport& report) {
-  auto found = read_old_log(options, marker);
-  if (!found) {
-    report.findings.push_back({FindingKind::damage, "log", options.dir, found.error().cause});
-    return;
-  }
-  report.findings.push_back({FindingKind::note, "log of format " + std::to_string(marker.format), options.dir,
-                             "the next start converts it to format " + std::to_string(kLogFormatVersion)});
-  LogState state;
-  state.instance = found->identity.instance;
-  state.vote = found->vote;
-  state.purged = found->purged;
-  state.last = found->last;
-  state.bindings = found->bindings.size();
-  report.state = state;
-  report.identity = found->identity;
-  report.recovered = std::move(*found);
 }
 
 }  // namespace
@@ -85,10 +64,6 @@ LogReport verify_log(const LogStoreOptions& options, const VerifyPiece& piece) {
     add(FindingKind::damage, "marker of the log", options.dir + "/" + kMarkerFile, marker.error().cause);
     add(FindingKind::damage, "log", options.dir,
         "not looked at: without the marker no record can be told from others");
-    return report;
-  }
-  if (marker->format < kFirstFormatOfSegments) {
-    verify_old(options, *marker, report);
     return report;
   }
   SegmentSights sights;
@@ -142,10 +117,6 @@ Result<Identity> read_identity(const LogStoreOptions& options) {
   const auto marker = read_marker(env, options.dir);
   if (!marker) {
     return failed(marker.error().cause);
-  }
-  if (marker->format < kFirstFormatOfSegments) {
-    auto found = read_old_log(options, *marker);
-    return found ? Result<Identity>(std::move(found->identity)) : failed(found.error().cause);
   }
   std::vector<std::uint64_t> numbers;
   if (auto status = list_segments(env, options.dir, numbers); !status.ok()) {

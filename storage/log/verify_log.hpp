@@ -1,7 +1,7 @@
 #pragma once
 
 // All checksums of a log store that nobody has open, and what it says about itself. Writes nothing: no lock,
-// no torn tail cut, nothing converted. The caller keeps others away (DIR/LOCK).
+// no torn tail cut. The caller keeps others away (DIR/LOCK).
 
 #include <optional>
 

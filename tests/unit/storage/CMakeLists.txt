@@ -4,10 +4,6 @@ kiwi_test(storage_log_store_test
 kiwi_test(storage_segment_damage_test
   SOURCES log/segments/segment_damage_test.cpp
   LINK kiwi::storage)
-kiwi_test(storage_convert_log_test
-  SOURCES old_logs/convert_log_test.cpp
-  LINK kiwi::storage kiwi::storage_testing)
-target_compile_definitions(storage_convert_log_test PRIVATE KIWI_OLD_LOGS="${CMAKE_CURRENT_SOURCE_DIR}/old_logs")
 kiwi_test(storage_record_test
   SOURCES log/segments/record_test.cpp log/segments/entry_index_test.cpp
   LINK kiwi::storage)

@@ -2,6 +2,7 @@
 
 #include "log_testing.hpp"
 #include "messages/codec.hpp"
+#include "messages/hex.hpp"
 
 namespace kiwi::storage {
 namespace {
@@ -428,6 +429,16 @@ TEST_F(LogDirectoryTest, AnUnknownFormatIsRefusedByItsNumber) {
   EXPECT_THAT(refusal().cause, HasSubstr(next));
   write_file(path("KIWI-LOG"), text + "checksum 0000000000000000\n");
   EXPECT_EQ(refusal().kind, StorageKind::corruption);
+}
+
+TEST_F(LogDirectoryTest, UnreleasedFormatsAreRefusedByName) {
+  ASSERT_TRUE(create());
+  for (const auto* format : {"format 1", "format 2", "format 3", "format 4"}) {
+    const auto text = "kiwi log store\n" + std::string(format) + "\ninstance 000000000000004d\n";
+    write_file(path("KIWI-LOG"), text + "checksum " + hex(checksum64(text)) + "\n");
+    EXPECT_EQ(refusal().kind, StorageKind::mismatch);
+    EXPECT_THAT(refusal().cause, HasSubstr(std::string(format) + " was never released"));
+  }
 }
 
 TEST_F(LogDirectoryTest, TheMarkerOfAnotherStoreIsNoticed) {
