@@ -46,8 +46,9 @@
 //
 // Limits. A payload has at most kMaxRequestBytes (messages/limits.hpp). Proposals are "overloaded" while more
 // than 64 MiB are not committed yet; an actor's mailbox itself has no bound, so keep the number of unanswered
-// proposals within one. The log is not yet cut, and no member can be added: snapshots come in a later
-// version.
+// proposals within one. The log is purged up to the state machine's durable_applied(). A member that needs
+// purged entries gets a snapshot, which Kiwi's Redis machine supports and a custom one must implement
+// (docs/embedding.md).
 
 #include <caf/all.hpp>
 #include <chrono>
@@ -59,9 +60,9 @@
 #include <vector>
 
 #include "actors/interfaces.hpp"
-#include "actors/node_actor.hpp"
+#include "actors/lifecycle/node_actor.hpp"
+#include "actors/lifecycle/replica_storage.hpp"
 #include "actors/replica_errors.hpp"
-#include "actors/replica_storage.hpp"
 #include "actors/storage_errors.hpp"
 
 namespace kiwi {
