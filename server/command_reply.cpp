@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "server/help.hpp"
-#include "server/words.hpp"
 #include "statemachine/commands/command_docs.hpp"
 #include "statemachine/commands/common/glob.hpp"
+#include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 
@@ -62,14 +62,14 @@ void for_each_listed(bool filtered, Visit visit) {
 
 Reply list(const RedisCommand& command) {
   const auto& args = command.args;
-  const bool filtered = args.size() == 5 && same_word(args[2].view(), "filterby");
+  const bool filtered = args.size() == 5 && is_word(args[2].view(), "filterby");
   if (args.size() != 2 && !filtered)
     return syntax_error();
   std::string kind;
   std::string wanted;
   if (filtered) {
-    kind = to_lower(args[3].view());
-    wanted = to_lower(args[4].view());
+    kind = lower(args[3].view());
+    wanted = lower(args[4].view());
     if (kind != "module" && kind != "aclcat" && kind != "pattern")
       return syntax_error();
   }

@@ -4,8 +4,8 @@
 #include <map>
 
 #include "messages/limits.hpp"
-#include "server/words.hpp"
 #include "statemachine/commands/common/glob.hpp"
+#include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 
@@ -40,7 +40,7 @@ Reply config_get(const std::vector<ConfigParameter>& table, const RedisCommand& 
   std::map<std::string, std::pair<std::string, std::string>> found;
   for (std::size_t i = 2; i < command.args.size(); ++i) {
     const auto asked = command.args[i].view();
-    const auto pattern = to_lower(asked);
+    const auto pattern = lower(asked);
     const bool is_pattern = pattern.find_first_of("*?[") != std::string::npos;
     for (const auto& [name, value] : table) {
       if (is_pattern ? glob_matches(pattern, name) : pattern == name)

@@ -8,6 +8,7 @@
 #include "server/environment.hpp"
 #include "server/node_status.hpp"
 #include "server/words.hpp"
+#include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 
@@ -26,7 +27,7 @@ Reply read_hello(const RedisCommand& command, ClientInfo& client) {
   const auto& args = command.args;
   if (args.size() == 1)
     return Reply::nil();
-  const auto number = read_integer(args[1].view());
+  const auto number = parse_integer(args[1].view());
   if (!number)
     return Reply::error("ERR Protocol version is not an integer or out of range");
   if (*number != 2 && *number != 3)
@@ -37,10 +38,10 @@ Reply read_hello(const RedisCommand& command, ClientInfo& client) {
   for (std::size_t i = 2; i < args.size(); ++i) {
     const auto option = args[i].view();
     const auto left = args.size() - 1 - i;
-    if (same_word(option, "auth") && left >= 2) {
+    if (is_word(option, "auth") && left >= 2) {
       user = args[i + 1].view();
       i += 2;
-    } else if (same_word(option, "setname") && left >= 1) {
+    } else if (is_word(option, "setname") && left >= 1) {
       name = args[++i].view();
       if (auto problem = name_error(*name, "Client names"); !problem.empty())
         return Reply::error(std::move(problem));

@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "messages/assert.hpp"
-#include "server/words.hpp"
 #include "statemachine/commands/command_arguments.hpp"
 #include "statemachine/commands/command_table.hpp"
+#include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 
@@ -15,7 +15,7 @@ Reply help_reply(std::string_view container) {
   KIWI_ASSERT(!subcommands.empty(), "only containers have a help text");
   std::vector<Reply> lines;
   lines.push_back(
-      Reply::simple(to_upper(container) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"));
+      Reply::simple(upper(container) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"));
   for (const auto& spec : subcommands) {
     lines.push_back(Reply::simple(command_syntax(spec)));
     lines.push_back(Reply::simple("    " + std::string(spec.summary)));

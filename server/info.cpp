@@ -5,7 +5,7 @@
 
 #include "server/client_registry.hpp"
 #include "server/node_status.hpp"
-#include "server/words.hpp"
+#include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 
@@ -151,8 +151,8 @@ bool info_shows(const RedisCommand& command, std::string_view section) {
     return true;
   return std::any_of(args.begin() + 1, args.end(), [section](const Bytes& arg) {
     const auto word = arg.view();
-    return same_word(word, section) || same_word(word, "all") || same_word(word, "default") ||
-           same_word(word, "everything");
+    return is_word(word, section) || is_word(word, "all") || is_word(word, "default") ||
+           is_word(word, "everything");
   });
 }
 

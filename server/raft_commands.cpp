@@ -9,7 +9,7 @@
 #include "messages/assert.hpp"
 #include "server/node_status.hpp"
 #include "server/refusal.hpp"
-#include "server/words.hpp"
+#include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 
@@ -36,7 +36,7 @@ class Words {
   bool more() const { return next_ < args_.size(); }
   std::string_view peek() const { return args_[next_].view(); }
   bool take(std::string_view word) {
-    if (!more() || !same_word(peek(), word))
+    if (!more() || !is_word(peek(), word))
       return false;
     ++next_;
     return true;

@@ -1,7 +1,7 @@
 #pragma once
 
-// The words for everything that ends without the command's own reply. docs/errors.md says for each code which
-// of the three kinds of no it is (rule 9).
+// The words for everything that ends without the command's own reply. docs/guarantees.md says for each code
+// which of the three kinds of no it is (rule 9).
 
 #include <cstdint>
 #include <optional>

@@ -13,7 +13,7 @@
 #include "server/info.hpp"
 #include "server/node_status.hpp"
 #include "server/raft_commands.hpp"
-#include "server/words.hpp"
+#include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 
@@ -27,7 +27,7 @@ std::uint16_t slot_of_first_key(const CommandSpec& spec, const RedisCommand& com
 }
 
 Reply select_database(std::string_view wanted) {
-  const auto number = read_integer(wanted);
+  const auto number = parse_integer(wanted);
   if (!number)
     return Reply::error("ERR value is not an integer or out of range");
   if (*number < std::numeric_limits<std::int32_t>::min() ||
@@ -137,7 +137,7 @@ Step Session::on_node(const CommandSpec& spec, const RedisCommand& command) {
   if (spec.container == "raft.snapshot")
     return NeedStatus{.with_stats = true};
   if (spec.container == "raft.digest") {
-    const auto index = read_integer(command.args[2].view());
+    const auto index = parse_integer(command.args[2].view());
     if (!index || *index <= 0)
       return reply_now(Reply::error("ERR value is not an integer or out of range"));
     return GetDigest{Index(static_cast<std::uint64_t>(*index))};

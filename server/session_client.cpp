@@ -5,6 +5,7 @@
 
 #include "server/session.hpp"
 #include "server/words.hpp"
+#include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 
@@ -15,8 +16,8 @@ Reply syntax_error() { return Reply::error("ERR syntax error"); }
 Reply set_info(const RedisCommand& command, ClientInfo& info) {
   const auto attribute = command.args[2].view();
   const auto value = command.args[3].view();
-  const bool is_name = same_word(attribute, "lib-name");
-  if (!is_name && !same_word(attribute, "lib-ver"))
+  const bool is_name = is_word(attribute, "lib-name");
+  if (!is_name && !is_word(attribute, "lib-ver"))
     return Reply::error("ERR Unrecognized option '" + std::string(attribute) + "'");
   if (auto problem = name_error(value, attribute); !problem.empty())
     return Reply::error(std::move(problem));
@@ -41,8 +42,8 @@ Reply Session::client(const CommandSpec& spec, const RedisCommand& command, std:
   if (spec.name == "setinfo")
     return set_info(command, info_);
   if (spec.name == "no-evict") {
-    const bool on = same_word(args[2].view(), "on");
-    if (!on && !same_word(args[2].view(), "off"))
+    const bool on = is_word(args[2].view(), "on");
+    if (!on && !is_word(args[2].view(), "off"))
       return syntax_error();
     info_.no_evict = on;
     return Reply::ok();
@@ -55,18 +56,18 @@ Reply Session::client(const CommandSpec& spec, const RedisCommand& command, std:
 Reply Session::client_list(const RedisCommand& command, std::uint64_t now_ms) const {
   const auto& args = command.args;
   std::string lines;
-  if (args.size() == 4 && same_word(args[2].view(), "type")) {
+  if (args.size() == 4 && is_word(args[2].view(), "type")) {
     const auto type = args[3].view();
-    const bool normal = same_word(type, "normal");
-    if (!normal && !same_word(type, "master") && !same_word(type, "replica") && !same_word(type, "slave") &&
-        !same_word(type, "pubsub"))
+    const bool normal = is_word(type, "normal");
+    if (!normal && !is_word(type, "master") && !is_word(type, "replica") && !is_word(type, "slave") &&
+        !is_word(type, "pubsub"))
       return Reply::error("ERR Unknown client type '" + std::string(type) + "'");
     // Nodes speak with each other elsewhere: who is here is a normal client.
     if (!normal)
       return Reply::verbatim("");
-  } else if (args.size() > 3 && same_word(args[2].view(), "id")) {
+  } else if (args.size() > 3 && is_word(args[2].view(), "id")) {
     for (std::size_t i = 3; i < args.size(); ++i) {
-      const auto id = read_integer(args[i].view());
+      const auto id = parse_integer(args[i].view());
       if (!id)
         return Reply::error("ERR Invalid client ID");
       const auto* other = *id > 0 ? registry_->find(static_cast<std::uint64_t>(*id)) : nullptr;

@@ -129,7 +129,7 @@ class StateMachine {
     return std::nullopt;
   }
 
-  /// Makes everything applied so far survive a crash. Called at an ordered stop, and before a log purge.
+  /// Makes everything applied so far survive a crash. Called at a graceful shutdown.
   virtual Result<Index> flush() = 0;
 
   /// What a crash right now would come back to. The log may be purged up to there.
@@ -163,8 +163,8 @@ class StateMachine {
   virtual Result<std::unique_ptr<SnapshotBuilder>> get_snapshot_builder();
   /// A folder to receive the files of a snapshot into, below DIR/snapshots/incoming.
   virtual Result<std::string> begin_receiving_snapshot(const SnapshotMeta& meta);
-  /// Steps 2 and 3 of the install in docs/snapshots.md: the intent, then the swap. After an error the machine
-  /// is finished and the node stops; its next start finishes the install or finds the old state.
+  /// Steps 2 and 3 of the install in docs/architecture.md: the intent, then the swap. After an error the
+  /// machine is finished and the node stops; its next start finishes the install or finds the old state.
   virtual Result<void> install_snapshot(const SnapshotMeta& meta, const std::string& folder);
   /// Step 5: the log follows the new state durably; the intent and the old state go.
   virtual Result<void> finish_install();

@@ -3,7 +3,7 @@
 // Rows of the command table: commands about the node, its configuration and its cluster. Flags, arities and
 // key positions are those of Redis 7.0; see command_arguments.hpp for the notation of the arguments.
 
-#include "statemachine/commands/command_table.hpp"
+#include "statemachine/commands/common/command_spec.hpp"
 
 namespace kiwi::command_rows {
 

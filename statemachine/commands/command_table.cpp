@@ -1,117 +1,19 @@
 #include "statemachine/commands/command_table.hpp"
 
 #include <algorithm>
-#include <array>
 
 #include "messages/assert.hpp"
-#include "statemachine/commands/command_rows_connection.hpp"
-#include "statemachine/commands/command_rows_node.hpp"
-#include "statemachine/commands/keys/command_rows_keys.hpp"
-#include "statemachine/commands/strings/command_rows_strings.hpp"
+#include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 
 namespace {
 
-constexpr bool by_name(const CommandSpec& a, const CommandSpec& b) { return a.name < b.name; }
-
-template <std::size_t... N>
-constexpr auto sorted_join(const CommandSpec (&... groups)[N]) {
-  std::array<CommandSpec, (N + ...)> all{};
-  auto* out = all.data();
-  ((out = std::copy(std::begin(groups), std::end(groups), out)), ...);
-  std::sort(all.begin(), all.end(), by_name);
-  return all;
-}
-
-constexpr auto kCommands =
-    sorted_join(command_rows::kStrings, command_rows::kKeys, command_rows::kConnection, command_rows::kNode);
-
-struct Container {
-  std::string_view name;
-  std::span<const CommandSpec> subcommands;
-};
-constexpr Container kContainers[] = {
-    {"client", command_rows::kClientSubcommands},
-    {"cluster", command_rows::kClusterSubcommands},
-    {"command", command_rows::kCommandSubcommands},
-    {"config", command_rows::kConfigSubcommands},
-    {"object", command_rows::kObjectSubcommands},
-    {"raft.cluster", command_rows::kRaftClusterSubcommands},
-    {"raft.digest", command_rows::kRaftDigestSubcommands},
-    {"raft.node", command_rows::kRaftNodeSubcommands},
-    {"raft.snapshot", command_rows::kRaftSnapshotSubcommands},
-};
-
-constexpr char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
-constexpr std::size_t kLongestName = 24;
-
-/// A name in lower case, packed so that it is hashed and compared in three steps: the hot path of every
-/// command.
-struct PackedName {
-  std::uint64_t words[kLongestName / 8] = {};
-  std::size_t size = 0;
-  friend constexpr bool operator==(const PackedName&, const PackedName&) = default;
-};
-
-/// Requires name.size() <= kLongestName.
-constexpr PackedName pack(std::string_view name) {
-  PackedName out;
-  out.size = name.size();
-  for (std::size_t i = 0; i < name.size(); ++i)
-    out.words[i / 8] |= static_cast<std::uint64_t>(static_cast<std::uint8_t>(lower(name[i]))) << (i % 8 * 8);
-  return out;
-}
-
-constexpr unsigned kBucketBits = 9;
-constexpr std::size_t kBuckets = std::size_t{1} << kBucketBits;
-constexpr std::uint8_t kNone = 0xff;
-
-/// Multiplicative hashing with odd constants; the top bits are the mixed ones.
-constexpr std::size_t bucket_of(const PackedName& name) {
-  const auto mixed = (name.words[0] * 0x9e3779b97f4a7c15u) ^ (name.words[1] * 0xc2b2ae3d27d4eb4fu) ^
-                     (name.words[2] * 0x165667b19e3779f9u);
-  return mixed >> (64 - kBucketBits);
-}
-
-/// Open addressing, made by the compiler.
-struct NameIndex {
-  std::array<std::uint8_t, kBuckets> positions{};  // in kCommands, or kNone
-  std::array<PackedName, kCommands.size()> names{};
-};
-constexpr NameIndex kIndex = [] {
-  static_assert(kCommands.size() * 4 < kBuckets && kCommands.size() < kNone);
-  NameIndex index;
-  index.positions.fill(kNone);
-  for (std::size_t i = 0; i < kCommands.size(); ++i) {
-    index.names[i] = pack(kCommands[i].name);
-    auto bucket = bucket_of(index.names[i]);
-    while (index.positions[bucket] != kNone) bucket = (bucket + 1) % kBuckets;
-    index.positions[bucket] = static_cast<std::uint8_t>(i);
-  }
-  return index;
-}();
-
-/// `lower_name` is in lower case.
-bool same_name(std::string_view lower_name, std::string_view given) {
-  return lower_name.size() == given.size() && std::equal(given.begin(), given.end(), lower_name.begin(),
-                                                         [](char a, char b) { return lower(a) == b; });
-}
-
 const CommandSpec* find_subcommand(std::span<const CommandSpec> subcommands, std::string_view name) {
   for (const auto& spec : subcommands)
-    if (same_name(spec.name, name))
+    if (is_word(name, spec.name))
       return &spec;
   return nullptr;
-}
-
-std::string upper(std::string_view text) {
-  std::string out(text);
-  for (auto& c : out)
-    if (c >= 'a' && c <= 'z')
-      c = static_cast<char>(c - 'a' + 'A');
-  return out;
 }
 
 /// Redis cuts what it quotes from a client in an error.
@@ -119,26 +21,9 @@ constexpr std::size_t kQuotedBytes = 128;
 
 }  // namespace
 
-std::span<const CommandSpec> all_commands() { return kCommands; }
-
-std::span<const CommandSpec> subcommands_of(std::string_view container) {
-  for (const auto& c : kContainers)
-    if (same_name(c.name, container))
-      return c.subcommands;
-  return {};
-}
-
-const CommandSpec* find_command_name(std::string_view name) {
-  if (name.empty() || name.size() > kLongestName)
-    return nullptr;
-  const auto packed = pack(name);
-  for (auto bucket = bucket_of(packed);; bucket = (bucket + 1) % kBuckets) {
-    const auto position = kIndex.positions[bucket];
-    if (position == kNone)
-      return nullptr;
-    if (kIndex.names[position] == packed)
-      return &kCommands[position];
-  }
+const CommandSpec* find_handler(std::string_view name) {
+  const auto* spec = find_command_name(name);
+  return spec != nullptr && (spec->read != nullptr || spec->write != nullptr) ? spec : nullptr;
 }
 
 const CommandSpec* find_command(const RedisCommand& command) {

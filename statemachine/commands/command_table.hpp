@@ -1,62 +1,17 @@
 #pragma once
 
-// What is known about each Redis command without running it: one row a command. Feeds arity checks, routing,
-// key extraction (MOVED slots, COMMAND GETKEYS) and COMMAND / COMMAND DOCS. No CAF, no RocksDB.
+// All commands, by name. Feeds arity checks, routing, execution, key extraction (MOVED slots, COMMAND
+// GETKEYS) and COMMAND / COMMAND DOCS. No CAF, no RocksDB.
 
-#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "messages/client.hpp"
+#include "statemachine/commands/common/command_spec.hpp"
 
 namespace kiwi {
-
-enum class CommandPlace : std::uint8_t {
-  connection,  // answered by the connection itself: PING, HELLO, CLIENT, ...
-  node,        // answered from the node's status: INFO, CLUSTER, RAFT.*, CONFIG GET
-  read,        // a query of the state machine
-  write,       // replicated, executed when applied
-};
-
-struct CommandSpec {
-  std::string_view name = {};       // lower case
-  std::string_view container = {};  // "client" for "client|list"; empty for top-level commands
-  /// As COMMAND INFO: positive: exactly; negative: at least; the name counts.
-  int arity = 0;
-  CommandPlace place = CommandPlace::connection;
-  int first_key = 0;
-  int last_key = 0;  // negative: counted from the end
-  int key_step = 0;
-  std::uint32_t flags = 0;           // CommandFlag bits
-  std::string_view categories = {};  // "@read @string @fast"
-  std::string_view summary = {};
-  std::string_view since = {};
-  std::string_view group = {};
-  std::string_view complexity = {};
-  std::string_view arguments = {};  // in the notation that command_arguments.hpp explains; for COMMAND DOCS
-  /// Access flags of the keys ("RW access update"); with ';' between them, one set for each key of its own.
-  std::string_view key_flags = {};
-  std::string_view tips = {};              // "nondeterministic_output ...", separated by blanks
-  std::string_view deprecated_since = {};  // empty: not deprecated
-  std::string_view replaced_by = {};
-  bool has_subcommands = false;
-};
-
-enum CommandFlag : std::uint32_t {
-  kFlagWrite = 1u << 0,
-  kFlagReadonly = 1u << 1,
-  kFlagDenyoom = 1u << 2,
-  kFlagAdmin = 1u << 3,
-  kFlagFast = 1u << 4,
-  kFlagLoading = 1u << 5,
-  kFlagStale = 1u << 6,
-  kFlagNoAuth = 1u << 7,
-  kFlagMovableKeys = 1u << 8,
-  kFlagNoscript = 1u << 9,
-  kFlagAllowBusy = 1u << 10,
-};
 
 /// All top-level commands, sorted by name.
 std::span<const CommandSpec> all_commands();
@@ -65,6 +20,8 @@ std::span<const CommandSpec> subcommands_of(std::string_view container);
 /// Case-insensitive; looks at args[0], and at args[1] for containers. Null: unknown. Requires a name.
 const CommandSpec* find_command(const RedisCommand& command);
 const CommandSpec* find_command_name(std::string_view name);
+/// As find_command_name(), but null for a command that the state machine does not execute.
+const CommandSpec* find_handler(std::string_view name);
 /// As clients write it in COMMAND INFO: "get", "client|list". Case-insensitive. Null: unknown.
 const CommandSpec* find_full_name(std::string_view name);
 /// "get", "client|list".

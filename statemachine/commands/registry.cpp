@@ -1,43 +1,128 @@
+// Joins the declarations of all commands into one table, and finds a name in it.
+
 #include <algorithm>
 #include <array>
-#include <unordered_map>
+#include <vector>
 
 #include "messages/assert.hpp"
+#include "statemachine/commands/command_rows_connection.hpp"
+#include "statemachine/commands/command_rows_node.hpp"
+#include "statemachine/commands/command_table.hpp"
 #include "statemachine/commands/common/handler.hpp"
 #include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 namespace {
 
-constexpr std::size_t kMaxNameBytes = 24;
-
-std::unordered_map<std::string_view, const CommandHandler*> all_handlers() {
-  std::unordered_map<std::string_view, const CommandHandler*> all;
-  for (auto group : {string_write_commands(), string_read_commands(), number_commands(), key_write_commands(),
-                     key_read_commands(), expire_commands()})
-    for (const auto& handler : group) {
-      KIWI_ASSERT(handler.name.size() <= kMaxNameBytes, "names fit the buffer of find_handler");
-      KIWI_ASSERT((handler.read == nullptr) != (handler.write == nullptr), "a command reads or writes");
-      KIWI_ASSERT(all.emplace(handler.name, &handler).second, "command names are unique");
-    }
+std::vector<CommandSpec> declared_commands() {
+  using Group = std::span<const CommandSpec>;
+  std::vector<CommandSpec> all;
+  for (const auto group :
+       {string_write_commands(), string_read_commands(), number_commands(), key_write_commands(),
+        key_read_commands(), expire_commands(), Group(command_rows::kConnection), Group(command_rows::kNode)})
+    all.insert(all.end(), group.begin(), group.end());
+  std::ranges::sort(all, {}, &CommandSpec::name);
   return all;
+}
+
+constexpr std::size_t kLongestName = 24;
+
+/// A name in lower case, packed so that it is hashed and compared in three steps: the hot path of every
+/// command.
+struct PackedName {
+  std::uint64_t words[kLongestName / 8] = {};
+  std::size_t size = 0;
+  friend constexpr bool operator==(const PackedName&, const PackedName&) = default;
+};
+
+/// Requires name.size() <= kLongestName.
+constexpr PackedName pack(std::string_view name) {
+  PackedName out;
+  out.size = name.size();
+  for (std::size_t i = 0; i < name.size(); ++i)
+    out.words[i / 8] |= static_cast<std::uint64_t>(static_cast<std::uint8_t>(to_lower(name[i])))
+                        << (i % 8 * 8);
+  return out;
+}
+
+constexpr unsigned kBucketBits = 10;
+constexpr std::size_t kBuckets = std::size_t{1} << kBucketBits;
+constexpr std::uint16_t kNone = 0xffff;
+
+/// Multiplicative hashing with odd constants; the top bits are the mixed ones.
+constexpr std::size_t bucket_of(const PackedName& name) {
+  const auto mixed = (name.words[0] * 0x9e3779b97f4a7c15u) ^ (name.words[1] * 0xc2b2ae3d27d4eb4fu) ^
+                     (name.words[2] * 0x165667b19e3779f9u);
+  return mixed >> (64 - kBucketBits);
+}
+
+/// With an index by open addressing.
+struct Registry {
+  std::vector<CommandSpec> commands = declared_commands();
+  std::vector<PackedName> names;
+  std::array<std::uint16_t, kBuckets> positions{};  // in `commands`, or kNone
+
+  Registry() {
+    KIWI_ASSERT(commands.size() * 3 < kBuckets, "the index stays sparse");
+    positions.fill(kNone);
+    for (const auto& spec : commands) {
+      KIWI_ASSERT(spec.name.size() <= kLongestName, "a name fits a PackedName");
+      KIWI_ASSERT((spec.read != nullptr) == (spec.place == CommandPlace::read) &&
+                      (spec.write != nullptr) == (spec.place == CommandPlace::write),
+                  "a command has the handler of its place");
+      const auto name = pack(spec.name);
+      const auto bucket = probe(name);
+      KIWI_ASSERT(positions[bucket] == kNone, "command names are unique");
+      positions[bucket] = static_cast<std::uint16_t>(names.size());
+      names.push_back(name);
+    }
+  }
+
+  /// The bucket that holds the name, or the free one where it belongs.
+  std::size_t probe(const PackedName& name) const {
+    auto bucket = bucket_of(name);
+    while (positions[bucket] != kNone && names[positions[bucket]] != name) bucket = (bucket + 1) % kBuckets;
+    return bucket;
+  }
+};
+
+const Registry& registry() {
+  static const Registry instance;
+  return instance;
 }
 
 }  // namespace
 
-const CommandHandler* find_handler(std::string_view name) {
-  static const auto handlers = all_handlers();
-  if (name.size() > kMaxNameBytes)
-    return nullptr;
-  std::array<char, kMaxNameBytes> lower;
-  std::transform(name.begin(), name.end(), lower.begin(), to_lower);
-  const auto found = handlers.find(std::string_view(lower.data(), name.size()));
-  return found == handlers.end() ? nullptr : found->second;
+std::span<const CommandSpec> all_commands() { return registry().commands; }
+
+std::span<const CommandSpec> subcommands_of(std::string_view container) {
+  struct Container {
+    std::string_view name;
+    std::span<const CommandSpec> subcommands;
+  };
+  static const Container kContainers[] = {
+      {"client", command_rows::kClientSubcommands},
+      {"cluster", command_rows::kClusterSubcommands},
+      {"command", command_rows::kCommandSubcommands},
+      {"config", command_rows::kConfigSubcommands},
+      {"object", object_subcommands()},
+      {"raft.cluster", command_rows::kRaftClusterSubcommands},
+      {"raft.digest", command_rows::kRaftDigestSubcommands},
+      {"raft.node", command_rows::kRaftNodeSubcommands},
+      {"raft.snapshot", command_rows::kRaftSnapshotSubcommands},
+  };
+  for (const auto& c : kContainers)
+    if (is_word(container, c.name))
+      return c.subcommands;
+  return {};
 }
 
-bool arity_fits(const CommandHandler& handler, std::size_t argument_count) {
-  const auto n = static_cast<long long>(argument_count);
-  return handler.arity >= 0 ? n == handler.arity : n >= -handler.arity;
+const CommandSpec* find_command_name(std::string_view name) {
+  if (name.empty() || name.size() > kLongestName)
+    return nullptr;
+  const auto& all = registry();
+  const auto position = all.positions[all.probe(pack(name))];
+  return position == kNone ? nullptr : &all.commands[position];
 }
 
 }  // namespace kiwi

@@ -4,7 +4,7 @@
 //
 // To write, to compress and to read a block costs something whatever its size. A block of 4 KiB holds thirty
 // short rows, but only four of 1 KiB. So blocks of long rows are larger. The price: to look up such a row in
-// a table reads up to 32 KiB (docs/experiments.md has the figures).
+// a table reads up to 32 KiB.
 
 #include <cstddef>
 #include <memory>

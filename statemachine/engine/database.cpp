@@ -127,7 +127,7 @@ rocksdb::Options rocksdb_options(const DatabaseOptions& options, const std::shar
     // What is built between two pauses of the pace (storage/db/job_pace.hpp): a core is not taken for long.
     o.writable_file_max_buffer_size = 128u << 10;
     // A table of level 0 is a whole generation of changes (write_back.hpp), so twice RocksDB's number of
-    // them: merging them is what large values cost most (docs/experiments.md).
+    // them: merging them is what large values cost most.
     o.level0_file_num_compaction_trigger = 8;
     o.compaction_readahead_size = 256u << 10;  // else it reads block by block
   }

@@ -1,7 +1,7 @@
 #pragma once
 
 // Rows that become a finished table of a database without passing through its memtable. For a generation of
-// 60 MB that takes an eighth of the CPU time of a batch and its flush (docs/experiments.md).
+// 60 MB that takes an eighth of the CPU time of a batch and its flush.
 //
 // Rule 6 asks that data and applied state change together. They do: the table holds all of it, and RocksDB
 // takes it into the database by one record of the MANIFEST, once the table is durable. A crash leaves the

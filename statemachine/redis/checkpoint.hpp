@@ -1,6 +1,6 @@
 #pragma once
 
-// Checkpoints of the data database: snapshots of docs/snapshots.md, for a thread of their own.
+// Checkpoints of the data database: snapshots of docs/architecture.md, for a thread of their own.
 
 #include <map>
 #include <memory>

@@ -8,6 +8,7 @@
 #include "messages/codec.hpp"
 #include "messages/fault_points.hpp"
 #include "rocksdb/write_batch.h"
+#include "statemachine/commands/command_table.hpp"
 #include "statemachine/commands/common/handler.hpp"
 #include "statemachine/commands/common/text.hpp"
 #include "statemachine/engine/storage_failure.hpp"
@@ -84,7 +85,7 @@ Reply RedisMachine::Impl::apply_command(const Entry& entry, const Decoded<Client
   const auto* handler = find_handler(name);
   // The door refuses both of these. That they are in the log means that it was written by another version.
   if (handler == nullptr)
-    return errors::unknown_command(command);
+    return Reply::error(unknown_command_error(command));
   if (!arity_fits(*handler, command.args.size()))
     return errors::wrong_arity(name);
   if (handler->write != nullptr) {
@@ -174,7 +175,7 @@ Reply RedisMachine::Impl::answer(const RedisCommand& command, ReadView& view, st
   const auto name = command.args[0].view();
   const auto* handler = find_handler(name);
   if (handler == nullptr)
-    return errors::unknown_command(command);
+    return Reply::error(unknown_command_error(command));
   if (!arity_fits(*handler, command.args.size()))
     return errors::wrong_arity(name);
   if (handler->read == nullptr)

@@ -14,7 +14,7 @@ namespace kiwi {
 namespace {
 
 /// To wake another thread and to be woken by it takes longer than so many. More, as from pipelines, are worth
-/// that: the thread that asks has other things to do meanwhile (docs/experiments.md).
+/// that: the thread that asks has other things to do meanwhile.
 constexpr std::size_t kMostEntries = 32;
 constexpr std::size_t kMostQueries = 256;
 /// Of one request, and of the value that its key holds.

@@ -3,13 +3,19 @@
 #include <algorithm>
 #include <charconv>
 
-#include "statemachine/commands/command_table.hpp"
-
 namespace kiwi {
 
 std::string lower(std::string_view text) {
   std::string out(text);
   std::transform(out.begin(), out.end(), out.begin(), to_lower);
+  return out;
+}
+
+std::string upper(std::string_view text) {
+  std::string out(text);
+  for (auto& c : out)
+    if (c >= 'a' && c <= 'z')
+      c = static_cast<char>(c - 'a' + 'A');
   return out;
 }
 
@@ -46,8 +52,6 @@ Reply invalid_expire(std::string_view command_name) {
 Reply wrong_arity(std::string_view command_name) {
   return Reply::error("ERR wrong number of arguments for '" + lower(command_name) + "' command");
 }
-
-Reply unknown_command(const RedisCommand& command) { return Reply::error(unknown_command_error(command)); }
 
 }  // namespace errors
 }  // namespace kiwi

@@ -7,7 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "messages/client.hpp"
 #include "messages/reply.hpp"
 
 namespace kiwi {
@@ -15,6 +14,7 @@ namespace kiwi {
 /// ASCII only: no locale.
 constexpr char to_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; }
 std::string lower(std::string_view text);
+std::string upper(std::string_view text);
 /// Does the argument read as this option word (given in lower case)?
 bool is_word(std::string_view argument, std::string_view word);
 
@@ -29,7 +29,6 @@ Reply string_too_long();
 Reply no_such_key();
 Reply invalid_expire(std::string_view command_name);
 Reply wrong_arity(std::string_view command_name);
-Reply unknown_command(const RedisCommand& command);
 }  // namespace errors
 
 }  // namespace kiwi

@@ -1,4 +1,5 @@
 #include "server/words.hpp"
+#include "statemachine/commands/common/text.hpp"
 
 #include <gtest/gtest.h>
 
@@ -6,19 +7,19 @@ namespace kiwi {
 namespace {
 
 TEST(Words, IntegersAreReadAsRedisReadsThem) {
-  EXPECT_EQ(read_integer("0"), 0);
-  EXPECT_EQ(read_integer("-7"), -7);
-  EXPECT_EQ(read_integer("9223372036854775807"), INT64_MAX);
-  EXPECT_EQ(read_integer("-9223372036854775808"), INT64_MIN);
+  EXPECT_EQ(parse_integer("0"), 0);
+  EXPECT_EQ(parse_integer("-7"), -7);
+  EXPECT_EQ(parse_integer("9223372036854775807"), INT64_MAX);
+  EXPECT_EQ(parse_integer("-9223372036854775808"), INT64_MIN);
   for (const auto* wrong : {"", "-", "+1", "01", "-0", " 1", "1 ", "1.0", "0x1", "9223372036854775808"})
-    EXPECT_FALSE(read_integer(wrong)) << '"' << wrong << '"';
+    EXPECT_FALSE(parse_integer(wrong)) << '"' << wrong << '"';
 }
 
 TEST(Words, CaseIsAsciiOnly) {
-  EXPECT_EQ(to_lower("AbC\xc4"), "abc\xc4");
-  EXPECT_EQ(to_upper("AbC|1"), "ABC|1");
-  EXPECT_TRUE(same_word("GeT", "get"));
-  EXPECT_FALSE(same_word("gets", "get"));
+  EXPECT_EQ(lower("AbC\xc4"), "abc\xc4");
+  EXPECT_EQ(upper("AbC|1"), "ABC|1");
+  EXPECT_TRUE(is_word("GeT", "get"));
+  EXPECT_FALSE(is_word("gets", "get"));
 }
 
 TEST(Words, NamesArePlainAndNotTooLong) {
