@@ -1,5 +1,5 @@
 kiwi_library(memory_limit SOURCES os/memory_limit.cpp)
-kiwi_library(node_options SOURCES config_file.cpp options.cpp os/random_number.cpp LINK kiwi::messages CLI11::CLI11)
+kiwi_library(node_options SOURCES config_file.cpp help_format.cpp options.cpp os/random_number.cpp LINK kiwi::messages CLI11::CLI11)
 find_package(nlohmann_json 3.11 REQUIRED)
 kiwi_library(node_commands
   SOURCES

@@ -8,6 +8,7 @@
 
 #include "messages/assert.hpp"
 #include "node/config_file.hpp"
+#include "node/help_format.hpp"
 #include "node/version.hpp"
 
 namespace kiwi {
@@ -31,129 +32,149 @@ CLI::Option* add_size(CLI::App& app, const char* flag, std::uint64_t& value, std
   return app.add_option(flag, value, help)
       ->transform(CLI::AsSizeValue(false))
       ->check(CLI::Range(least, most))
-      ->type_name("SIZE");
+      ->option_text("SIZE");
+}
+
+/// A number within bounds, whose default the help shows.
+template <class Number>
+void add_number(CLI::App& app, const char* flag, const char* value_name, Number& value, Number least,
+                Number most, const char* help) {
+  app.add_option(flag, value, help)
+      ->check(CLI::Range(least, most))
+      ->option_text(value_name)
+      ->capture_default_str();
+}
+
+void define_identity(CLI::App& app, NodeOptions& o, Raw& raw) {
+  app.option_defaults()->group("Identity");
+  app.add_option("--id", raw.id, "This node's id, 1 or more; never used twice in a cluster")
+      ->check(CLI::PositiveNumber)
+      ->option_text("N");
+  app.add_option("--dir", o.dir, "Data directory; created at the first start")->option_text("DATADIR");
+  app.add_option("--address", raw.address, "Where clients and other nodes reach this node")
+      ->option_text("HOST:REDISPORT@RAFTPORT");
+  app.add_option("--initial-cluster", raw.initial_cluster,
+                 "All initial members, the same on every node: 1=HOST:REDISPORT@RAFTPORT,2=... Used at the "
+                 "first start; later it must not contradict the data directory")
+      ->option_text("LIST");
+  app.add_option("--cluster-token", o.cluster_token,
+                 "Part of the cluster id, so that two clusters on the same addresses never mix")
+      ->option_text("TEXT");
+}
+
+void define_clients(CLI::App& app, NodeOptions& o) {
+  app.option_defaults()->group("Clients");
+  app.add_option("--bind", o.bind, "Local address to listen on")
+      ->option_text("ADDR")
+      ->default_str("the host of --address");
+  add_number(app, "--max-clients", "N", o.max_clients, 1u, 1'000'000u,
+             "Maximum number of client connections");
+  add_size(app, "--max-in-flight", o.max_in_flight_bytes, 64u << 10,
+           "With this many bytes of commands unanswered, connections are served in rotation; less shortens "
+           "the wait of single commands beside deep pipelines",
+           16u << 20)
+      ->default_str("8MiB");
+  add_number(app, "--request-timeout-ms", "MS", o.request_timeout_ms, 100u, 600'000u,
+             "A command that waits longer to be admitted is rejected; one that waits longer for the cluster "
+             "gets -TIMEOUT, and its outcome is unknown");
+}
+
+void define_raft(CLI::App& app, NodeOptions& o) {
+  app.option_defaults()->group("Raft");
+  add_number(app, "--election-timeout-ms", "MS", o.election_timeout_ms, 50u, 60'000u,
+             "A follower that hears no leader for one to two times this long campaigns");
+  add_number(app, "--heartbeat-ms", "MS", o.heartbeat_ms, 10u, 10'000u, "Time between a leader's heartbeats");
+  add_number(
+      app, "--extra-follower-ms", "MS", o.extra_follower_ms, 0u, 1'000u,
+      "How often a leader sends new entries to deferred followers, which no majority needs; 0 defers none");
+  app.add_option("--read-mode", o.read_mode,
+                 "How a leader confirms a linearizable read: quorum (a ReadIndex round) or lease (by its "
+                 "clock). Leases need the same mode, election timeout and heartbeat on all nodes; see "
+                 "docs/guarantees.md")
+      ->check(CLI::IsMember({"quorum", "lease"}))
+      ->option_text("MODE")
+      ->capture_default_str();
+}
+
+void define_storage(CLI::App& app, NodeOptions& o) {
+  app.option_defaults()->group("Storage");
+  add_size(app, "--cache", o.cache_bytes, 1ull << 20,
+           "Memory for the record cache, the block cache and the key-existence cache", 1ull << 40)
+      ->default_str("an eighth of the memory, 96MiB to 1GiB");
+  add_size(app, "--disk-reserve", o.disk_reserve_bytes, 0,
+           "With less free disk space a node rejects writes and transfers leadership; 0 turns this off")
+      ->default_str("512MiB");
+  add_size(app, "--scrub-rate", o.scrub_rate_bytes, 0,
+           "Bytes per second of the log, and as many of the data, that are read again to verify their "
+           "checksums; 0 turns this off")
+      ->default_str("0");
+}
+
+void define_log_retention(CLI::App& app, NodeOptions& o) {
+  app.option_defaults()->group("Raft log and snapshots");
+  add_size(app, "--log-keep", o.log_keep_bytes, 1ull << 10,
+           "The log is purged when it is a quarter larger than this")
+      ->default_str("64MiB");
+  add_number(app, "--log-keep-entries", "N", o.log_keep_entries, std::uint64_t{16}, std::uint64_t{1} << 40,
+             "The log is purged when it has a quarter more entries than this");
+  app.add_option("--log-keep-age", o.log_keep_age_ms, "Older entries are purged in any case")
+      ->transform(CLI::AsNumberWithUnit(kTimes, CLI::AsNumberWithUnit::UNIT_REQUIRED))
+      ->check(CLI::Range(std::uint64_t{1'000}, std::uint64_t{1} << 50))
+      ->option_text("TIME")
+      ->default_str("7d");
+  add_size(app, "--log-laggard", o.log_laggard_bytes, 1ull << 10,
+           "A live lagging follower holds back a purge until the log has this size; then it gets a snapshot")
+      ->default_str("128MiB");
+  add_size(
+      app, "--snapshot-rate", o.snapshot_rate_bytes, 0,
+      "Rate limit of snapshot transfers in bytes per second, to all followers together; at least 128KiB, "
+      "or 0 for none")
+      ->default_str("32MiB");
+}
+
+void define_process(CLI::App& app, NodeOptions& o, Raw& raw) {
+  app.option_defaults()->group("Process");
+  app.add_option("--config", raw.config,
+                 "File with one \"flag = value\" per line; the command line overrides it")
+      ->option_text("FILE");
+  app.add_option("--log-level", o.log_level, "trace, debug, info, warn, error or off")
+      ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error", "off"}))
+      ->option_text("LEVEL")
+      ->capture_default_str();
+  add_number(app, "--worker-threads", "N", o.worker_threads, 1u, 64u, "Threads of the actor scheduler");
+  add_number(app, "--background-nice", "N", o.background_nice, 0u, 10u,
+             "Added to the nice value of compactions, write-back and snapshots");
+  app.add_flag("--version", raw.version, "Print the version and exit");
 }
 
 /// One definition of every flag; the config file's lines go through the same one.
 void define(CLI::App& app, NodeOptions& o, Raw& raw) {
-  app.add_option("--id", raw.id, "This node's id, 1 or more; never used twice in a cluster")
-      ->check(CLI::PositiveNumber)
-      ->type_name("N");
-  app.add_option("--dir", o.dir, "Data directory; made at the first start")->type_name("DATADIR");
-  app.add_option("--address", raw.address, "What others reach this node by")
-      ->type_name("HOST:REDISPORT@RAFTPORT");
-  app.add_option("--initial-cluster", raw.initial_cluster,
-                 "All first members, the same for every node: 1=HOST:REDISPORT@RAFTPORT,2=...; counts at the "
-                 "first start only and must not contradict the data directory later")
-      ->type_name("LIST");
-  app.add_option("--cluster-token", o.cluster_token,
-                 "Goes into the cluster id, so that two clusters on the same addresses never mix")
-      ->type_name("T");
-  app.add_option("--bind", o.bind, "Local address to listen on (default: the host of --address)")
-      ->type_name("ADDR");
-  app.add_option("--config", raw.config, "File with one \"flag = value\" a line; the command line wins")
-      ->type_name("FILE");
-  app.add_option("--log-level", o.log_level, "trace, debug, info, warn, error or off")
-      ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error", "off"}))
-      ->type_name("L")
-      ->capture_default_str();
-  app.add_option("--max-clients", o.max_clients, "Most client connections at a time")
-      ->check(CLI::Range(1u, 1'000'000u))
-      ->type_name("N")
-      ->capture_default_str();
-  add_size(app, "--max-in-flight", o.max_in_flight_bytes, 64u << 10,
-           "With so many bytes of commands unanswered, connections take turns; less shortens the wait of "
-           "single commands beside deep pipelines",
-           16u << 20)
-      ->default_str("8MiB");
-  app.add_option("--election-timeout-ms", o.election_timeout_ms,
-                 "A follower that hears no leader for this long, up to twice this long, stands for election")
-      ->check(CLI::Range(50u, 60'000u))
-      ->type_name("MS")
-      ->capture_default_str();
-  app.add_option("--heartbeat-ms", o.heartbeat_ms, "Time between a leader's heartbeats")
-      ->check(CLI::Range(10u, 10'000u))
-      ->type_name("MS")
-      ->capture_default_str();
-  app.add_option("--extra-follower-ms", o.extra_follower_ms,
-                 "A leader sends new entries to followers that no majority needs only so often; 0: at once")
-      ->check(CLI::Range(0u, 1'000u))
-      ->type_name("MS")
-      ->capture_default_str();
-  app.add_option("--request-timeout-ms", o.request_timeout_ms,
-                 "A command that waits longer for its turn is refused; of one that waits longer for the "
-                 "cluster the outcome is unknown")
-      ->check(CLI::Range(100u, 600'000u))
-      ->type_name("MS")
-      ->capture_default_str();
-  app.add_option(
-         "--read-mode", o.read_mode,
-         "How a linearizable read makes sure who leads: quorum, a round to a majority; or lease, by the "
-         "clock, with no round. Give all nodes the same mode, election time-out and heartbeat, or a leader "
-         "may get no lease; docs/reads.md says what lease rests on")
-      ->check(CLI::IsMember({"quorum", "lease"}))
-      ->type_name("MODE")
-      ->capture_default_str();
-  app.add_option("--worker-threads", o.worker_threads, "Threads of the actor scheduler")
-      ->check(CLI::Range(1u, 64u))
-      ->type_name("N")
-      ->capture_default_str();
-  app.add_option("--background-nice", o.background_nice,
-                 "Added to the nice value of the threads that merge, write back and handle snapshots; 0: "
-                 "they rank with those that serve")
-      ->check(CLI::Range(0u, 10u))
-      ->type_name("N")
-      ->capture_default_str();
-  add_size(app, "--cache", o.cache_bytes, 1ull << 20,
-           "Memory for records, blocks of the data's tables, and which keys are there", 1ull << 40)
-      ->default_str("an eighth of the memory, 96MiB to 1GiB");
-  add_size(app, "--log-keep", o.log_keep_bytes, 1ull << 10,
-           "The log is purged when its entries are a quarter larger than this; a size with a unit")
-      ->default_str("64MiB");
-  app.add_option("--log-keep-entries", o.log_keep_entries, "... or are a quarter more than this")
-      ->check(CLI::Range(std::uint64_t{16}, std::uint64_t{1} << 40))
-      ->type_name("N")
-      ->capture_default_str();
-  app.add_option("--log-keep-age", o.log_keep_age_ms,
-                 "... and entries older than this are purged in any case; ms, s, m, h or d")
-      ->transform(CLI::AsNumberWithUnit(kTimes, CLI::AsNumberWithUnit::UNIT_REQUIRED))
-      ->check(CLI::Range(std::uint64_t{1'000}, std::uint64_t{1} << 50))
-      ->type_name("TIME")
-      ->default_str("7d");
-  add_size(app, "--log-laggard", o.log_laggard_bytes, 1ull << 10,
-           "A live follower that lags keeps the log from being purged up to this size; beyond it gets a "
-           "snapshot")
-      ->default_str("128MiB");
-  add_size(app, "--disk-reserve", o.disk_reserve_bytes, 0,
-           "With less room on its disk a node refuses writes and hands leadership over; 0: off")
-      ->default_str("512MiB");
-  add_size(app, "--scrub-rate", o.scrub_rate_bytes, 0,
-           "So much of the log, and as much of the data, is read again in a second and compared with its "
-           "checksums; "
-           "0: off")
-      ->default_str("0");
-  add_size(app, "--snapshot-rate", o.snapshot_rate_bytes, 0,
-           "Most bytes of snapshots sent in a second, to all followers together; not below 128KiB; 0: no "
-           "limit")
-      ->default_str("32MiB");
-  app.add_flag("--version", raw.version, "Print the version and exit");
+  define_identity(app, o, raw);
+  define_clients(app, o);
+  define_raft(app, o);
+  define_storage(app, o);
+  define_log_retention(app, o);
+  define_process(app, o, raw);
   for (auto* option : app.get_options()) option->take_last();
 }
 
 const char* kAbout =
     "kiwi-node: one node of a replicated Redis-protocol store.\n"
-    "With none of --id, --dir, --address, --initial-cluster: a one-node cluster in ./kiwi-data on "
-    "127.0.0.1:7379.\n"
+    "Without --id, --dir, --address and --initial-cluster it runs a one-node cluster\n"
+    "in ./kiwi-data on 127.0.0.1:7379.\n"
     "\n"
-    "Subcommands, each with --help of its own:\n"
-    "  kiwi-node inspect DIR    shows what lies in a stopped node's directory; verifies every checksum\n"
-    "  kiwi-node backup         writes a node's state to a folder while the node serves\n"
-    "  kiwi-node restore        makes a node of a new cluster from a backup\n"
-    "  kiwi-node recover        makes a lone survivor a cluster of one; may lose writes\n";
+    "Subcommands, each with its own --help:\n"
+    "  kiwi-node inspect DIR   describe a stopped node's directory, verify checksums\n"
+    "  kiwi-node backup        write a node's state to a folder while it serves\n"
+    "  kiwi-node restore       create a node of a new cluster from a backup\n"
+    "  kiwi-node recover       make a sole survivor a cluster of one; may lose writes\n";
 
-const char* kExitCodes =
-    "Exit codes: 0 stopped in order; 2 bad usage; 3 bad data directory; 4 storage failure; 5 cannot listen; "
-    "70 a bug";
+const char* kFooter =
+    "SIZE is a number of bytes with an optional unit: KiB, MiB, GiB (KB, MB and GB\n"
+    "mean the same). TIME is a number with a unit: ms, s, m, h or d.\n"
+    "\n"
+    "Exit codes: 0 graceful shutdown; 2 bad usage; 3 bad data directory;\n"
+    "4 storage failure; 5 cannot listen; 70 a bug";
 
 Usage usage_error(const std::string& text) {
   return {"kiwi-node: " + text + "\nTry kiwi-node --help.\n", kExitUsage};
@@ -187,7 +208,8 @@ std::string help_text() {
   NodeOptions o;
   Raw raw;
   define(app, o, raw);
-  app.footer(kExitCodes);
+  app.formatter(help_format());
+  app.footer(kFooter);
   return app.help();
 }
 

@@ -24,7 +24,7 @@ struct NodeOptions {
   std::string bind;    // empty: the host of the address
   std::string log_level = "info";
   std::uint32_t max_clients = 10'000;
-  std::uint64_t max_in_flight_bytes = 8u << 20;  // docs/overload.md
+  std::uint64_t max_in_flight_bytes = 8u << 20;  // docs/guarantees.md
   std::uint32_t tick_ms = 50;
   std::uint32_t election_timeout_ms = 500;  // drawn from this to twice this
   std::uint32_t heartbeat_ms = 100;
@@ -32,9 +32,9 @@ struct NodeOptions {
   std::uint32_t request_timeout_ms = 5000;
   std::uint32_t worker_threads = 1;
   std::uint32_t background_nice = 10;  // background.hpp
-  std::string read_mode = "quorum";    // or "lease" (docs/reads.md)
+  std::string read_mode = "quorum";    // or "lease" (docs/guarantees.md)
   std::uint64_t cache_bytes = 0;       // 0: by the memory there is (memory_limit.hpp)
-  // Compaction and snapshots (docs/snapshots.md).
+  // Compaction and snapshots (docs/architecture.md).
   std::uint64_t log_keep_bytes = 64ull << 20;
   std::uint64_t log_keep_entries = 1'000'000;
   std::uint64_t log_keep_age_ms = 7ull * 24 * 3600 * 1000;

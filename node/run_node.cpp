@@ -42,7 +42,7 @@ std::uint64_t unix_clock_ms() {
       duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count());
 }
 
-/// Goes on while the machine is suspended, unlike CLOCK_MONOTONIC; nobody can set it (docs/reads.md).
+/// Goes on while the machine is suspended, unlike CLOCK_MONOTONIC; nobody can set it (docs/guarantees.md).
 std::uint64_t steady_clock_us() {
   timespec now{};
   const int done = ::clock_gettime(CLOCK_BOOTTIME, &now);
@@ -70,8 +70,7 @@ std::uint64_t memtable_bytes(const NodeOptions& o) {
                          : std::clamp<std::uint64_t>(o.disk_reserve_bytes / 8, 1u << 20, kMost));
 }
 
-/// What the state machine gathers. The more, the less often a key that changes is written to a table
-/// (docs/experiments.md).
+/// What the state machine gathers. The more, the less often a key that changes is written to a table.
 std::uint64_t unwritten_bytes(const NodeOptions& o, std::uint64_t cache_bytes) {
   return apart(o.id, std::clamp<std::uint64_t>(cache_bytes / 4, 64u << 20, 256u << 20));
 }

@@ -5,71 +5,69 @@
 #include <cstdio>
 
 #include "node/commands/run.hpp"
+#include "node/help_format.hpp"
 
 namespace kiwi {
 namespace {
 
 const char* kExitCodes =
-    "Exit codes: 0 done, nothing wrong found; 2 bad usage; 3 not the right directory or folder;\n"
-    "4 the disk or the system failed; 6 damage found; 7 only the newest write is torn or damaged (inspect);\n"
-    "8 the directory is in use; 9 the node cannot be reached or refused (backup);\n"
-    "10 not confirmed, nothing was done (recover); 70 a bug";
+    "Exit codes: 0 done, nothing wrong found; 2 bad usage; 3 wrong directory or\n"
+    "folder; 4 the disk or the system failed; 6 corruption found; 7 only the newest\n"
+    "write is torn or corrupt (inspect); 8 the directory is in use; 9 the node cannot\n"
+    "be reached or rejected the request (backup); 10 not confirmed, nothing was done\n"
+    "(recover); 70 a bug";
 
 void define_inspect(CLI::App& app, InspectArguments& a) {
-  auto* sub =
-      app.add_subcommand("inspect",
-                         "Shows what lies in the directory of a stopped node and verifies every checksum; "
-                         "changes nothing");
+  auto* sub = app.add_subcommand(
+      "inspect", "Describes the directory of a stopped node and verifies every checksum; changes nothing");
   sub->add_option("DIR", a.dir, "Data directory")->required();
   sub->add_flag("--json", a.json, "JSON instead of lines");
   sub->footer(kExitCodes);
 }
 
 void define_backup(CLI::App& app, BackupArguments& a) {
-  auto* sub = app.add_subcommand(
-      "backup",
-      "Writes the state of a node on this machine to a folder, while it serves or while it is stopped");
-  sub->add_option("--dir", a.dir, "Data directory of the node")->required()->type_name("DATADIR");
+  auto* sub =
+      app.add_subcommand("backup", "Writes the state of a running or stopped node on this host to a folder");
+  sub->add_option("--dir", a.dir, "Data directory of the node")->required()->option_text("DATADIR");
   sub->add_option("--to", a.to, "Folder of the backup; must not exist, or be empty")
       ->required()
-      ->type_name("FOLDER");
+      ->option_text("FOLDER");
   sub->add_option("--address", a.address, "Where the running node is reached (default: what DATADIR says)")
-      ->type_name("HOST:REDISPORT");
-  sub->add_option("--rate", a.rate_bytes, "Most bytes copied in a second, with a unit; 0: no limit")
+      ->option_text("HOST:REDISPORT");
+  sub->add_option("--rate", a.rate_bytes, "Rate limit in bytes per second, such as 50MiB; 0 for none")
       ->transform(CLI::AsSizeValue(false))
-      ->type_name("SIZE")
+      ->option_text("SIZE")
       ->default_str("0");
   sub->footer(kExitCodes);
 }
 
 void define_restore(CLI::App& app, RestoreArguments& a) {
-  auto* sub = app.add_subcommand(
-      "restore",
-      "Makes the data directory of one node of a new cluster from a backup; the same for each node");
-  sub->add_option("--from", a.from, "Folder of the backup")->required()->type_name("FOLDER");
-  sub->add_option("--dir", a.dir, "Data directory to be made; must not exist, or be empty")
+  auto* sub =
+      app.add_subcommand("restore", "Creates the data directory of one node of a new cluster from a backup");
+  sub->add_option("--from", a.from, "Folder of the backup")->required()->option_text("FOLDER");
+  sub->add_option("--dir", a.dir, "Data directory to create; must not exist, or be empty")
       ->required()
-      ->type_name("DATADIR");
-  sub->add_option("--id", a.id, "The node's id")->required()->check(CLI::PositiveNumber)->type_name("N");
-  sub->add_option("--address", a.address, "What others reach the node by")
+      ->option_text("DATADIR");
+  sub->add_option("--id", a.id, "The node's id")->required()->check(CLI::PositiveNumber)->option_text("N");
+  sub->add_option("--address", a.address, "Where clients and other nodes reach the node")
       ->required()
-      ->type_name("HOST:REDISPORT@RAFTPORT");
+      ->option_text("HOST:REDISPORT@RAFTPORT");
   sub->add_option("--initial-cluster", a.initial_cluster,
                   "All members of the new cluster: 1=HOST:REDISPORT@RAFTPORT,2=...")
       ->required()
-      ->type_name("LIST");
+      ->option_text("LIST");
   sub->add_option("--cluster-token", a.cluster_token,
-                  "Goes into the cluster id; give another when the same backup is restored a second time")
-      ->type_name("T");
+                  "Part of the cluster id; use a new one for each cluster restored from the same backup")
+      ->option_text("TEXT");
   sub->footer(kExitCodes);
 }
 
 void define_recover(CLI::App& app, RecoverArguments& a) {
-  auto* sub = app.add_subcommand(
-      "recover", "Makes the only node that is left of a cluster a cluster of one; writes may be lost");
-  sub->add_option("--dir", a.dir, "Data directory of the stopped node")->required()->type_name("DATADIR");
+  auto* sub = app.add_subcommand("recover",
+                                 "Makes the sole survivor of a cluster a cluster of one; writes may be lost");
+  sub->add_option("--dir", a.dir, "Data directory of the stopped node")->required()->option_text("DATADIR");
   sub->add_flag("--unsafe-sole-survivor", a.sole_survivor,
-                "The others are gone for ever, and what only they knew is given up");
+                "Confirms that the other nodes are gone for good, with any writes that only they had");
   sub->add_flag("--accept-data-loss", a.accept_loss,
                 "Do it; without this the command only says what would be lost");
   sub->footer(kExitCodes);
@@ -86,6 +84,7 @@ int report(const CommandResult<int>& result) {
 
 std::optional<int> run_subcommand(const std::vector<std::string>& arguments) {
   CLI::App app("", "kiwi-node");
+  app.formatter(help_format());
   app.require_subcommand(1);
   InspectArguments inspect;
   BackupArguments backup;

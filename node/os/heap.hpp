@@ -1,7 +1,7 @@
 #pragma once
 
 // glibc's malloc as a node wants it. What it does by default costs a third of the writes: it hands freed
-// memory back and faults it in again page by page (docs/experiments.md).
+// memory back and faults it in again page by page.
 
 #include <cstdint>
 #include <functional>
