@@ -19,6 +19,19 @@ foreach(part IN LISTS KIWI_PARTS)
     FILES_MATCHING PATTERN "*.hpp" PATTERN "testing" EXCLUDE)
 endforeach()
 
+# A header that has moved since a release stays reachable under its old path.
+set(moved_headers ${CMAKE_CURRENT_LIST_DIR}/moved_headers.txt)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${moved_headers})
+file(STRINGS ${moved_headers} moves REGEX "^[^#]")
+foreach(move IN LISTS moves)
+  separate_arguments(move)
+  list(POP_FRONT move old new)
+  set(forwarding ${PROJECT_BINARY_DIR}/package/forwarding/${old})
+  file(CONFIGURE OUTPUT ${forwarding} CONTENT "#pragma once\n#include \"${new}\"\n")
+  cmake_path(GET old PARENT_PATH folder)
+  install(FILES ${forwarding} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/kiwi/internal/${folder})
+endforeach()
+
 set(KIWI_PACKAGE_DIR ${CMAKE_INSTALL_LIBDIR}/cmake/kiwi)
 install(EXPORT kiwiTargets NAMESPACE kiwi:: DESTINATION ${KIWI_PACKAGE_DIR})
 configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/kiwiConfig.cmake.in

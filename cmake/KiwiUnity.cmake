@@ -1,5 +1,5 @@
 # CMAKE_UNITY_BUILD=ON: several files of a folder are compiled at once, which halves the time of a whole build, as most
-# of it goes into reading the same headers. scripts/test.sh does that where nothing is built yet.
+# of it goes into reading the same headers. scripts/build.sh does that where nothing is built yet.
 #
 # A file whose local names another file of its folder has as well is compiled alone; each is listed here. The
 # compiler says when one is missing ("redefinition", "ambiguous"), in such a build only.

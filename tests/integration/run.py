@@ -1,6 +1,6 @@
 """Runs the integration tests: real processes on loopback, each test a script of its own beside this file.
 
-    run.py [--quick] [--list] [--lane LANE] [--build DIR] [--count-to FILE] [NAME...]
+    run.py [--quick | --full] [--list] [--lane LANE] [--build DIR] [--count-to FILE] [NAME...]
 
 Prints one line per test, the whole output of those that failed, and "N passed, N failed" at the end. Tests that
 mostly wait run beside the others, one at a time; those that need a quiet machine run alone at the end, or by
@@ -23,10 +23,11 @@ REPORTING = threading.Lock()  # guards the counts and the terminal
 
 
 class Test:
-    def __init__(self, name, limit_s, in_quick=True, lane="busy"):
+    def __init__(self, name, limit_s, in_quick=True, lane="busy", full_only=False):
         self.name = name
         self.limit_s = limit_s    # a run that takes longer has failed
         self.in_quick = in_quick  # --quick runs it, with its own --quick
+        self.full_only = full_only  # runs only with --full, or by name
         self.lane = lane          # "waits": it leaves the CPU to others most of the time; "alone": it needs a quiet machine
 
 
@@ -69,6 +70,9 @@ TESTS = [
     Test("lab_shrink", 300, in_quick=False),
     Test("info_values", 60),
     Test("load_generator", 60),
+    Test("manual", 60),
+    Test("released_data", 120),
+    Test("upgrade_from_release", 1800, in_quick=False, full_only=True),
     Test("idle", 120, lane="alone"),
 ]
 
@@ -99,7 +103,7 @@ def chosen(options):
         if unknown:
             raise SystemExit(f"unknown test {', '.join(unknown)} (see --list)")
         return [known[name] for name in options.names]
-    return [test for test in TESTS if (test.in_quick or not options.quick) and
+    return [test for test in TESTS if (test.in_quick or not options.quick) and (options.full or not test.full_only) and
             (options.lane is None or (options.lane == "alone") == (test.lane == "alone"))]
 
 
@@ -123,6 +127,7 @@ def run_lane(tests, options, counts):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--quick", action="store_true")
+    parser.add_argument("--full", action="store_true")
     parser.add_argument("--list", action="store_true")
     parser.add_argument("--lane", choices=["shared", "alone"])
     parser.add_argument("--build", default=os.path.join(HERE, "..", "..", "build"))

@@ -1,0 +1,76 @@
+"""A cluster of each release is upgraded node by node while 8 clients write and read. Old and new nodes each lead a
+mixed cluster and send each other snapshots. No acknowledged write is lost, no outcome is unknown, and the digests of
+all nodes agree at every step.
+
+The first run builds the release (scripts/build_release.sh), which needs the git history.
+
+    --seed N
+"""
+import os
+import subprocess
+
+from kiwi import releases
+from kiwi.bulk import received_snapshots
+from kiwi.check import eventually, expect, expect_equal, run
+from kiwi.cluster import Cluster, kiwi_node
+from kiwi.load import Load
+from kiwi.members import on_leader
+
+BUILD_RELEASE = os.path.join(releases.FOLDER, "..", "..", "scripts", "build_release.sh")
+SHORT_LOG = ["--log-keep", "64KiB", "--log-laggard", "128KiB"]
+
+
+def writes_go_on(load):
+    before = load.acknowledged_count()
+    eventually(20.0, "writes go on", lambda: load.acknowledged_count() > before + 100)
+
+
+def lead(cluster, node):
+    def leads():
+        if cluster.wait_leader() is not node:
+            on_leader(cluster, "RAFT.TRANSFER_LEADER", str(node.id))
+        return cluster.find_leader() is node
+    eventually(20.0, f"node {node.id} leads", leads)
+
+
+def restart_by_snapshot(cluster, node, program, load):
+    """The node stays down until the leader has purged what it needs."""
+    snapshots = len(received_snapshots(node))
+    expect_equal(node.stop(), 0, f"exit code of node {node.id}")
+    leader = cluster.wait_leader()
+    missed = leader.applied() + 1000
+    eventually(60.0, "the log is purged", lambda: int(leader.info()["raft_log_purged_index"]) > missed)
+    node.program = program
+    node.start().wait_port()
+    eventually(60.0, f"node {node.id} has caught up", lambda: node.applied() > missed)
+    expect(len(received_snapshots(node)) > snapshots, f"node {node.id} received no snapshot")
+    writes_go_on(load)
+    digests = cluster.digests()
+    expect_equal(len({repr(digest) for digest in digests.values()}), 1, f"digests {digests}")
+
+
+def upgrade(old, seed):
+    with Cluster(3, extra=SHORT_LOG, start=False) as cluster:
+        first, second, third = cluster.nodes
+        for node in cluster.nodes:
+            node.program = old
+        cluster.start()
+        with Load([node.redis_port for node in cluster.nodes], 8, seed, timeout=10.0) as load:
+            writes_go_on(load)
+            for leader, node, program in ((third, first, kiwi_node()), (first, second, old),
+                                          (third, second, kiwi_node()), (second, third, kiwi_node())):
+                lead(cluster, leader)
+                restart_by_snapshot(cluster, node, program, load)
+        expect_equal(load.unknowns(), [], "operations of unknown outcome")
+        with cluster.wait_leader().connect(60.0) as connection:
+            expect_equal(load.problems(connection)[:3], [], "problems")
+        print(f"  {load.summary()}")
+
+
+def main(options):
+    for release in releases.releases():
+        upgrade(subprocess.check_output([BUILD_RELEASE, release], text=True).strip(), options.seed)
+
+
+if __name__ == "__main__":
+    run(main)
