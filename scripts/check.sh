@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Checks what a compiler does not: format, include rules, headers that compile alone, forbidden calls, faults that
-# no scenario covers, names of the developer's machine, shell syntax. Writes nothing into the tree; scripts/fix.sh repairs the format.
+# no scenario covers, names of the developer's machine, shell syntax, linters.
+# Writes nothing into the tree; scripts/fix.sh repairs the format.
 # (Warnings as errors are part of the build itself, see cmake/KiwiTargets.cmake.)
 #
 #   scripts/check.sh [--fast]     --fast leaves out the headers, which take minutes
@@ -79,5 +80,6 @@ run_check "names of one machine" check_machine_names
 run_check "shell syntax" check_shell
 run_check "python syntax" check_python
 run_check "file sizes" check_sizes
+run_check "linters" "$python" scripts/lint.py
 [ "$fast" = yes ] || run_check "headers compile alone" check_headers
 [ "$failed" -eq 0 ] || fail "$failed check(s) failed"

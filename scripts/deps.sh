@@ -12,7 +12,8 @@ packages=(
   libcaf-dev librocksdb-dev libcereal-dev libspdlog-dev libfmt-dev
   libcli11-dev libexpected-dev libxxhash-dev liblz4-dev libisal-dev nlohmann-json3-dev
   libgtest-dev libgmock-dev googletest libbenchmark-dev
-  clang-format redis-server redis-tools python3 python3-redis
+  clang-format clang-tidy clang flake8 mypy shellcheck
+  redis-server redis-tools python3 python3-redis
 )
 
 if [ "${1:-}" = --bench ]; then

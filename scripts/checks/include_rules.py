@@ -56,6 +56,14 @@ LIBRARIES = {
     "lab/fault": {"tl/", "nlohmann/", "CLI/", "posix"},
     "lab": {"tl/", "xxhash.h"},
 }
+# A subfolder includes only itself, those before it in its list, and the files at the top of its part.
+LAYERS = {
+    "storage": ["fs", "snapshot", "db", "log", "testing"],
+    "statemachine": ["engine", "commands", "redis", "backup"],
+    "statemachine/commands": ["common", "strings", "keys"],
+    "actors": ["runtime", "net", "log_store", "state_machine", "snapshot_builder", "peers", "clients", "raft_core",
+               "lifecycle"],
+}
 # Single files that may include more than their folder.
 EXTRA = {
     "messages/codec.cpp": {"cereal/", "xxhash.h"},
@@ -76,6 +84,16 @@ def folder_of(path):
     return "/".join(parts[:2]) if parts[0] == "lab" and len(parts) > 2 else parts[0]
 
 
+def layer_breach(path, name):
+    for part, layers in LAYERS.items():
+        own, other = (re.match(re.escape(part) + r"/(\w+)/", file) for file in (path, name))
+        if own and own[1] not in layers:
+            return f"{own[0]} has no place in LAYERS"
+        if own and other and other[1] not in layers[:layers.index(own[1]) + 1]:
+            return f"{own[0]} may not include {other[0]}"
+    return None
+
+
 def breach(path, bracket, name):
     folder = folder_of(path)
     if folder not in PROJECT:
@@ -85,7 +103,7 @@ def breach(path, bracket, name):
     if first.split("/")[0] in PROJECT and "/" in name:
         if first != "lab" and first not in PROJECT[folder] or first == "lab" and not folder.startswith("lab"):
             return f"{folder}/ may not include {first}/"
-        return None if bracket == '"' else "files of this project are included with quotes"
+        return layer_breach(path, name) if bracket == '"' else "files of this project are included with quotes"
     if any(name == a or (a.endswith("/") and name.startswith(a)) for a in allowed):
         return None
     if name.endswith(".h"):

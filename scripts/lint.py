@@ -1,0 +1,76 @@
+"""Lints every file that is not in scripts/checks/lint_exempt.txt: clang-tidy for C++, flake8 for Python,
+shellcheck for shell, and mypy --strict for Python outside tests/.
+
+    lint.py [FILE...]     default: all files of the checkout
+
+Exit code 1 when a linter objects. clang-tidy takes up to a minute a file, so a pass is remembered in
+$XDG_CACHE_HOME/kiwi-lint under a hash of the preprocessed source, the configuration and clang-tidy's version.
+"""
+import concurrent.futures
+import hashlib
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+EXEMPT = "scripts/checks/lint_exempt.txt"
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "kiwi-lint"
+# A unity build's compile_commands.json has no entries for single files. All libraries are on the default path.
+CXX_FLAGS = ["-x", "c++", "-std=c++20", "-w", "-I.", "-Iinclude", '-DKIWI_SOURCE_DIR=""', '-DKIWI_VERSION=""']
+
+
+def run(command: list[str]) -> "subprocess.CompletedProcess[bytes]":
+    return subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          check=False)
+
+
+def objections(command: list[str]) -> str:
+    """What the linter printed; empty when it passed."""
+    result = run(command)
+    return "" if result.returncode == 0 else result.stdout.decode(errors="replace") or f"{command[0]} failed\n"
+
+
+def clang_tidy(path: str) -> str:
+    flags = CXX_FLAGS + (["-DKIWI_FAULT_BUILD"] if path.startswith(("lab/", "tests/unit/lab/", "node/fault/")) else [])
+    inputs = [run(["clang-tidy", "--version"]).stdout, Path(".clang-tidy").read_bytes(), Path(path).read_bytes(),
+              run(["clang++", "-E", "-P", *flags, path]).stdout]
+    passed = CACHE / hashlib.sha256(b"\0".join(inputs)).hexdigest()
+    if passed.exists():
+        return ""
+    found = objections(["clang-tidy", "--quiet", path, "--", *flags])
+    if not found:
+        CACHE.mkdir(parents=True, exist_ok=True)
+        passed.touch()
+    return found
+
+
+def is_shell(path: str) -> bool:
+    with open(path, "rb") as file:
+        first = file.readline()
+    return path.endswith(".sh") or (first.startswith(b"#!") and first.rstrip().endswith(b"sh"))
+
+
+def main() -> int:
+    asked = [os.path.relpath(path, ROOT) for path in sys.argv[1:]]
+    os.chdir(ROOT)
+    exempt = {line for line in Path(EXEMPT).read_text(encoding="utf-8").splitlines() if not line.startswith("#")}
+    found = [f"{EXEMPT}: there is no {path}\n" for path in sorted(exempt) if not os.path.isfile(path)]
+    listed = asked or subprocess.check_output(["git", "ls-files", "--cached", "--others", "--exclude-standard"],
+                                              text=True).splitlines()
+    files = [path for path in listed if path not in exempt and os.path.isfile(path)]
+    python = [path for path in files if path.endswith(".py")]
+    mypy = [sys.executable, "-m", "mypy", "--strict", "--follow-imports=silent", "--cache-dir=/dev/null"]
+    for command, paths in (([sys.executable, "-m", "flake8"], python),
+                           (mypy, [path for path in python if not path.startswith("tests/")]),
+                           (["shellcheck", "--external-sources"], [path for path in files if is_shell(path)])):
+        if paths:
+            found.append(objections(command + paths))
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        found += pool.map(clang_tidy, [path for path in files if path.endswith((".cpp", ".hpp"))])
+    print("".join(found), end="")
+    return 1 if any(found) else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
