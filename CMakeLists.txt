@@ -24,15 +24,16 @@ endif()
 # gains from it.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 # In position-independent code g++ otherwise inlines no function that a shared library could replace, and calls
-# other libraries by a jump more: 4 to 5 % of the CPU time of pipelined SETs (docs/experiments.md).
+# other libraries by a jump more: 4 to 5 % of the CPU time of pipelined SETs.
 add_compile_options(-fno-semantic-interposition -fno-plt)
 # Assertions of kiwi's own (messages/assert.hpp) stay on in every build type.
 find_program(CCACHE ccache)
 if(CCACHE)
-  # Without these two, ccache gives up on everything that uses a precompiled header.
-  set(CMAKE_CXX_COMPILER_LAUNCHER
-    ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CCACHE})
-  add_compile_options(-fpch-preprocess)
+  # Without the sloppiness and -fpch-preprocess, ccache gives up on everything that uses a precompiled header.
+  # The base directory and the prefix map let checkouts in different folders share one cache.
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
+    CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CCACHE})
+  add_compile_options(-fpch-preprocess -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 endif()
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")

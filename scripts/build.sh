@@ -4,8 +4,8 @@
 #   scripts/build.sh [Release|RelWithDebInfo|Debug]     default Release
 #
 # KIWI_BUILD_DIR chooses another folder, KIWI_BUILD_TARGETS a part of the targets.
-# KIWI_UNITY=ON compiles several files at once: a whole build takes half the time, one after an edit more
-# (cmake/KiwiUnity.cmake). The folder remembers it until KIWI_UNITY=OFF.
+# A new folder compiles several files at once: a whole build takes half the time, one after an edit more
+# (cmake/KiwiUnity.cmake). KIWI_UNITY=OFF or ON changes that, and the folder remembers it.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 type="${1:-Release}"
@@ -14,6 +14,7 @@ case "$type" in
   *) fail "unknown build type '$type' (known: Release, RelWithDebInfo, Debug)" ;;
 esac
 
+[ -e "$build/CMakeCache.txt" ] || KIWI_UNITY="${KIWI_UNITY:-ON}"
 step "build ($type) in $build"
 cmake -S "$root" -B "$build" -G Ninja -DCMAKE_BUILD_TYPE="$type" ${KIWI_UNITY:+-DCMAKE_UNITY_BUILD="$KIWI_UNITY"} \
   >"$build.configure.log" 2>&1 || {

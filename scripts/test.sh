@@ -20,8 +20,6 @@ for argument in "$@"; do
 done
 
 "$root/scripts/deps.sh"
-# Where nothing is built yet, everything has to be: several files at once take half the time.
-[ -e "$build/CMakeCache.txt" ] || export KIWI_UNITY="${KIWI_UNITY:-ON}"
 "$root/scripts/build.sh" Release
 results="$build/test-results"
 rm -rf "$results" && mkdir -p "$results"
