@@ -4,10 +4,10 @@
 //
 // What it keeps at rest: nothing. The counters are in memory; the Raft log, which is synced, is their only
 // durable form. So applied_state() says 0/0 after opening, and Kiwi applies the whole log again. That is
-// honest as long as two things hold: flush() claims nothing durable, so that the log is never cut above what
+// honest as long as two things hold: durable_applied() stays 0, so that the log is never cut above what
 // could be lost, and replaying gives the same state, which determinism (see kiwi/state_machine.hpp) promises.
 // Opening takes as long as replaying does. A machine with much state writes it to files instead, together
-// with applied_state(), and answers in flush() what has reached the disk;
+// with applied_state(), and answers in durable_applied() what has reached the disk;
 // statemachine/redis/redis_machine.hpp does.
 
 #include <charconv>

@@ -15,7 +15,7 @@ namespace kiwi::fault {
 
 struct MutantRow {
   std::string_view name;
-  std::string_view id;    // X..: known from other systems; K..: our own. See docs/lab.md
+  std::string_view id;    // X..: known from other systems; K..: our own. See docs/testing.md
   std::string_view what;  // what the code does wrong when it is on
 };
 

@@ -89,13 +89,14 @@ struct HeartbeatResponse {
   DiskRoom room = DiskRoom::enough;
   /// The newest of messages/known_formats.hpp that it knows; 0: this answer says nothing but the term.
   std::uint16_t formats = 0;
-  /// For at least so long after it heard `round` it votes for nobody (docs/reads.md); 0: no promise. Older
-  /// programs send 0, and read these bytes as the upper half of `formats`, which they only hold to a minimum.
+  /// For at least so long after it heard `round` it votes for nobody (docs/guarantees.md); 0: no promise.
+  /// Older programs send 0, and read these bytes as the upper half of `formats`, which they only hold to a
+  /// minimum.
   std::uint16_t promise_ms = 0;
   auto fields() { return std::tie(term, round, clock_ms, wants_snapshot, room, formats, promise_ms); }
 };
 
-/// Raft 7: the leader offers a snapshot; the follower fetches it (docs/snapshots.md). Repeated until it is
+/// Raft 7: the leader offers a snapshot; the follower fetches it (docs/architecture.md). Repeated until it is
 /// answered.
 struct InstallSnapshotRequest {
   static constexpr const char* name = "InstallSnapshotRequest";

@@ -1,7 +1,7 @@
 #pragma once
 
 // How long commands spend in each part of their way through a node: always on, a few clock reads for each
-// group of commands. INFO shows it (section Stages); docs/performance.md says what each part is.
+// group of commands. INFO shows it (section Stages); docs/monitoring.md says what each part is.
 
 #include <array>
 #include <atomic>

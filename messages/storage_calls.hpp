@@ -181,8 +181,8 @@ struct StateFlushing {
   auto fields() { return std::tie(stamp, durable); }
 };
 
-/// Replaces the whole state by a received snapshot (docs/snapshots.md, install: steps 2 and 3). Calls before
-/// it are done on the old state, calls behind it on the new one.
+/// Replaces the whole state by a received snapshot (docs/architecture.md, install: steps 2 and 3). Calls
+/// before it are done on the old state, calls behind it on the new one.
 struct InstallSnapshot {
   static constexpr const char* name = "InstallSnapshot";
   CallStamp stamp;

@@ -50,7 +50,7 @@ struct Options {
   /// Reads waiting for confirmation; more are refused.
   std::uint32_t max_pending_reads = 100'000;
   /// The leader serves reads without a round while its lease holds, and every node keeps the promise that
-  /// leases rest on (docs/reads.md).
+  /// leases rest on (docs/guarantees.md).
   bool lease = false;
   /// Real length of a tick, microseconds; used with `lease` only.
   std::uint64_t tick_us = 50'000;

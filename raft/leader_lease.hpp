@@ -1,8 +1,8 @@
 #pragma once
 
 // The leader's lease: a time within which nobody else can lead, so that a read needs no round (thesis 6.4.1).
-// docs/reads.md says what it rests on. A value without a clock; times are microseconds of the node's steady
-// clock.
+// docs/guarantees.md says what it rests on. A value without a clock; times are microseconds of the node's
+// steady clock.
 //
 //   A voter that hears its leader promises, for the shortest election time-out P from then on, to vote for
 //   nobody (Core::promised). A round that began at time s and was answered by a majority therefore says: no

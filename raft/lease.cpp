@@ -1,5 +1,5 @@
 // Reads by lease (Options::lease): what the leader counts on, and what voters promise. thesis 6.4.1, 4.2.3;
-// docs/reads.md.
+// docs/guarantees.md.
 
 #include <algorithm>
 #include <limits>

@@ -1,6 +1,6 @@
 #pragma once
 
-// How much log there is, and up to where it may go (docs/snapshots.md, compaction).
+// How much log there is, and up to where it may go (docs/architecture.md, compaction).
 
 #include <cstdint>
 #include <deque>

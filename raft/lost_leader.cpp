@@ -3,7 +3,8 @@
 // win: the pre-vote stays, and whoever hears this leader still refuses (thesis 4.2.3, 9.6). So a mistake of
 // the transport costs a leader that a majority reaches nothing.
 //
-// Not with leases: there a voter's promise lasts whatever became of the leader (thesis 6.4.1; docs/reads.md).
+// Not with leases: there a voter's promise lasts whatever became of the leader (thesis 6.4.1;
+// docs/guarantees.md).
 
 #include <algorithm>
 

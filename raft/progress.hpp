@@ -124,7 +124,7 @@ class Progress {
   /// The probe in flight is taken for lost and may be repeated.
   void repeat_probe();
 
-  // --- snapshot (docs/snapshots.md)
+  // --- snapshot (docs/architecture.md)
   void need_snapshot();
   /// What is offered to it; null: nothing yet.
   const std::shared_ptr<const SnapshotManifest>& offered() const { return offered_; }

@@ -1,5 +1,5 @@
-// Snapshots (Raft 7; docs/snapshots.md), and how much of the log stays. The core decides who needs a snapshot
-// and what becomes of the log; the bytes travel without it.
+// Snapshots (Raft 7; docs/architecture.md), and how much of the log stays. The core decides who needs a
+// snapshot and what becomes of the log; the bytes travel without it.
 
 #include <algorithm>
 #include <utility>

@@ -2,7 +2,7 @@
 
 // Admission control of the Redis port: how much work of all connections together is with the replica, and who
 // is next when that is enough. More would only wait there, in front of everybody else, and leave the CPU's
-// caches (docs/overload.md).
+// caches (docs/guarantees.md).
 //
 // The order is that of fair queueing by bytes (Demers, Keshav, Shenker 1989): a connection's turn comes when
 // it would be done if all that wait were served side by side. So little input overtakes much, but not for

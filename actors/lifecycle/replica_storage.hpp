@@ -53,7 +53,7 @@ struct OpenedReplica {
 };
 
 /// Makes the directory at first start, opens it later. An install of a snapshot that a crash interrupted is
-/// finished first (docs/snapshots.md).
+/// finished first (docs/architecture.md).
 ///
 /// A data database that is damaged is set aside as DIR/data.damaged-N when the log is whole, and one that is
 /// missing is made anew: then restored.applied is 0/0. If the log begins at 1 (restored.purged is 0/0), all

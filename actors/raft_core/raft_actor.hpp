@@ -120,7 +120,8 @@ struct RaftState {
   void tick();
   /// Takes what the core wants and does it, in the order that safety needs.
   void drive();
-  /// Before each input that came from outside, and after it came: a lease is judged by this (docs/reads.md).
+  /// Before each input that came from outside, and after it came: a lease is judged by this
+  /// (docs/guarantees.md).
   void read_clocks();
   void schedule_drive();
   /// At the end of a message: at once when nothing lies in the mailbox that could travel with it.

@@ -1,5 +1,5 @@
 // Snapshots as the driver sees them: the core decides who needs one, the snapshot builder has the bytes, the
-// state machine installs (docs/snapshots.md).
+// state machine installs (docs/architecture.md).
 
 #include <spdlog/spdlog.h>
 

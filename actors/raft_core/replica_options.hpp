@@ -57,7 +57,7 @@ struct ReplicaOptions {
   /// The machine's clock, Unix milliseconds: the door for time (safety rule 8).
   std::function<std::uint64_t()> unix_clock_ms;
   /// Needed with raft.lease: microseconds of a clock that nobody sets, and that goes on while the process or
-  /// the machine sleeps. Its rate must be right within the bound of docs/reads.md.
+  /// the machine sleeps. Its rate must be right within the bound of docs/guarantees.md.
   std::function<std::uint64_t()> steady_clock_us;
   OnBackgroundThread on_background_thread;
   PeerFactory make_peer;

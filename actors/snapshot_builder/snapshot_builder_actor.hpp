@@ -1,6 +1,6 @@
 #pragma once
 
-// Owns DIR/snapshots of one replica (docs/snapshots.md): builds snapshots of its state machine, away from
+// Owns DIR/snapshots of one replica (docs/architecture.md): builds snapshots of its state machine, away from
 // apply, sends them part by part to those who fetch, and receives one. A machine without snapshots gives no
 // builder: then every request is answered with StorageKind::unsupported, and every fetch with "gone".
 //

@@ -80,7 +80,7 @@ def best_beside_etcd(rounds, value_bytes):
 def whole(report, results, common):
     machine = report["machine"]
     servers = list(next(iter(results.values())))
-    text = (f"Taken by `scripts/bench.sh{' --quick' if report['quick'] else ''}` on {report['date']}: "
+    text = (f"Taken by `scripts/bench.sh{' --quick' if report['quick'] else ''}`: "
             f"{machine['processor']}, {machine['cores']} cores for servers and clients together, {machine['memory']}, Linux "
             f"{machine['kernel']}. Load before the run: {machine['load_before']:.2f}. "
             f"Stolen by a host meanwhile: {machine['stolen']:.1%} of the cores' time.\n"

@@ -17,7 +17,8 @@
 // - Memory or disk, both are right. applied_state() must say what the state really holds, right after opening
 //   too: 0/0 means "nothing", and the log is applied again from its first entry. A machine that writes files
 //   must bring the state and applied_state() to the disk together, and tell the membership as of it.
-// - flush() answers up to where the state would survive a crash. What it has not answered stays in the log.
+// - flush() is called at a graceful shutdown. The log is purged only up to durable_applied(), by default
+// never.
 // - A payload that cannot be decoded was let in by the application itself. Answer it with an error reply: a
 //   StorageError from apply() stops the replica, and each of the cluster that applies the entry.
 //

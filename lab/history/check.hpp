@@ -1,7 +1,7 @@
 #pragma once
 
 // Did the clients see a store that keeps its promises? One call runs all checkers that apply; which one
-// judged what is part of the result. What each proves and does not prove: docs/history.md.
+// judged what is part of the result. What each proves and does not prove: docs/testing.md.
 
 #include <cstdint>
 #include <map>
@@ -38,7 +38,7 @@ enum class Kind : std::uint8_t {
   commit_order,          // an operation that began after another one returned has a smaller log index
 };
 std::string_view to_string(Kind kind);
-/// The invariant of docs/lab.md that is broken.
+/// The invariant of docs/testing.md that is broken.
 int invariant_number(Kind kind);
 
 struct Options {

@@ -1,6 +1,6 @@
 #pragma once
 
-// Byte strings and replies as JSON values (docs/history.md): inside of json_lines.
+// Byte strings and replies as JSON values (docs/testing.md): inside of json_lines.
 
 #include <nlohmann/json.hpp>
 #include <string>

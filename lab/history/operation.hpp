@@ -1,6 +1,6 @@
 #pragma once
 
-// One client operation as its client saw it: the unit of a history (docs/history.md).
+// One client operation as its client saw it: the unit of a history (docs/testing.md).
 
 #include <cstdint>
 #include <optional>
@@ -14,7 +14,7 @@
 
 namespace kiwi::lab::history {
 
-/// What the client may conclude (docs/errors.md).
+/// What the client may conclude (docs/guarantees.md).
 enum class Outcome : std::uint8_t {
   done,      // it took effect, with this reply; an error that the state machine computed is a reply as well
   not_done,  // refused: it had no effect and never will have one

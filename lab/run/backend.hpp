@@ -74,7 +74,7 @@ class Listener {
 
 /// A broken invariant, found while the world ran. The run is over.
 struct BrokenInvariant {
-  int number = 0;  // the list in docs/lab.md
+  int number = 0;  // the list in docs/testing.md
   std::string name;
   std::string what;
   Time at{0};

@@ -1,6 +1,6 @@
 #pragma once
 
-// Which of the three kinds of answer a reply is (docs/errors.md).
+// Which of the three kinds of answer a reply is (docs/guarantees.md).
 
 #include <cstdint>
 #include <string>

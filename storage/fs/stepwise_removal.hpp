@@ -4,7 +4,7 @@
 //
 // Where a file system tells its disk of freed blocks at once (mount option `discard`), to remove some files
 // of 30 MiB, as RocksDB does after each merge, is a heap of such requests that holds up everybody's syncs for
-// 20 to 80 ms. In steps, with pauses, others get their turn in between (docs/experiments.md).
+// 20 to 80 ms. In steps, with pauses, others get their turn in between.
 
 #include <rocksdb/file_system.h>
 

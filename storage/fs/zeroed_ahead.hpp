@@ -6,8 +6,7 @@
 // journal (the new size, the new blocks), the flush; and the syncs of all files of that file system queue for
 // the one journal. Bytes that are written over zeroes which lie on the disk already change nothing but
 // themselves. So before a file gets to the end of its zeroes, up to a stretch more is written; at the
-// latest with the record that needs it, whose sync then pays for the size (docs/experiments.md has the
-// figures).
+// latest with the record that needs it, whose sync then pays for the size.
 //
 // What it leaves: a file that was closed ends where its records end, unless it is an older one that was
 // written over (segments/segment_files.hpp). After a crash the newest one may end in zeroes, which the scan

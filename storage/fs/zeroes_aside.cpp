@@ -14,7 +14,7 @@ namespace kiwi::storage {
 namespace {
 constexpr std::size_t kPieceBytes = 128u << 10;
 /// Zeroes are written for so many appends at a time. More make the syncs behind them slow, those of other
-/// files too; with fewer too many syncs find a new size of the file (docs/experiments.md).
+/// files too; with fewer too many syncs find a new size of the file.
 constexpr std::uint64_t kAppendsAhead = 16;
 alignas(ZeroesAside::kMostAlignment) constexpr std::array<char, kPieceBytes> kZeroes{};
 }  // namespace

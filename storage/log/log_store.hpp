@@ -49,9 +49,9 @@ struct LogStoreOptions {
   std::uint64_t segment_bytes = 16u << 20;
   /// The state machine's durable applied index: a log that ends below it is damaged (rule 5). 0: unknown.
   Index durable_applied;
-  /// Not 0/0: a snapshot that ends here was installed, and the log must begin behind it (docs/snapshots.md,
-  /// install, step 4). What the log holds beyond it stays if the log holds this very entry; else all of it
-  /// goes. Done, durably, before open() returns; durable_applied is not looked at.
+  /// Not 0/0: a snapshot that ends here was installed, and the log must begin behind it
+  /// (docs/architecture.md, install, step 4). What the log holds beyond it stays if the log holds this very
+  /// entry; else all of it goes. Done, durably, before open() returns; durable_applied is not looked at.
   LogId installed;
   /// Of that snapshot, see LogWrite::reset_membership.
   LogId installed_membership_id;

@@ -1,6 +1,6 @@
 #pragma once
 
-// A received snapshot becomes the data database: the steps of docs/snapshots.md, "Install", that concern
+// A received snapshot becomes the data database: the steps of docs/architecture.md, "Install", that concern
 // files, and the way on after a crash between any two of them. Knows nothing of what is in the database.
 //
 //   step                     on the disk afterwards                             mark, also the name of the

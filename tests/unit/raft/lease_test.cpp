@@ -1,5 +1,5 @@
-// Reads without a round: thesis 6.4.1, docs/reads.md. R02, R03, R04, R09 and R14 are numbers of the list of
-// faults (lab/lab-coverage.md).
+// Reads without a round: thesis 6.4.1, docs/guarantees.md. R02, R03, R04, R09 and R14 are numbers of the list
+// of faults (lab/lab-coverage.md).
 
 #include <gtest/gtest.h>
 

@@ -129,7 +129,7 @@ std::size_t RandomWorld::one_to_spare() {
   std::vector<Membership> known;
   for (const auto& n : nodes_) {
     if (n->up() ? n->core().needs_snapshot() : n->disk().applied < n->disk().purged.index)
-      return kNobody;  // it may be the one with the longest log, and of no use alone (docs/snapshots.md)
+      return kNobody;  // it may be the one with the longest log, and of no use alone (docs/architecture.md)
     known.insert(known.end(),
                  {n->disk().initial, n->disk().kept.second, n->disk().applied_membership.second});
     for (const Entry& e : n->disk().log)

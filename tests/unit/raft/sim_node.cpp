@@ -13,7 +13,7 @@ SimNode::SimNode(Options options, Membership initial, Checker& checker)
   checker_.add(options_.id, &disk_);
 }
 
-/// Steps 3 to 5 of an install that a crash interrupted (docs/snapshots.md).
+/// Steps 3 to 5 of an install that a crash interrupted (docs/architecture.md).
 void SimNode::finish_install_at_start() {
   if (!disk_.installing)
     return;

@@ -1,4 +1,4 @@
-// The format of docs/history.md: what is written is read back, and nothing is read as less than it says.
+// The format of docs/testing.md: what is written is read back, and nothing is read as less than it says.
 
 #include "lab/history/json_lines.hpp"
 
