@@ -38,6 +38,7 @@ kiwi_library(actors
     raft_core/raft_clients.cpp
     raft_core/raft_peers.cpp
     raft_core/raft_snapshots.cpp
+    raft_core/raft_time.cpp
     lifecycle/replica_storage.cpp
     snapshot_builder/snapshot_incoming.cpp
     state_machine/state_machine_actor.cpp

@@ -63,6 +63,7 @@ ReplicaOptions replica_options(const EmbeddedOptions& o) {
   r.cluster_token = o.cluster_token;
   r.tick_ms = std::clamp(o.heartbeat_ms, 10u, 50u);
   r.request_timeout_ms = o.request_timeout_ms;
+  r.raft.formats = std::clamp(o.max_feature_level, kBaseFeatureLevel, kNewestFeatureLevel);
   r.raft.seed = random_number();
   r.raft.heartbeat_ticks = std::max(1u, o.heartbeat_ms / r.tick_ms);
   r.raft.election_ticks_min = std::max(2u, o.election_timeout_ms / r.tick_ms);

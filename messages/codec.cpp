@@ -16,7 +16,7 @@
 namespace kiwi::codec {
 
 inline void check_known(EntryKind kind) {
-  if (kind > EntryKind::digest)
+  if (kind > EntryKind::clock_step)
     throw cereal::Exception("unknown kind of entry");
 }
 inline void check_known(Reply::Type type) {
@@ -49,17 +49,17 @@ void serialize(Archive& archive, T& x) {
 
 // --- Memberships: in version 1 without their later fields
 
-inline bool is_wide(const Membership& m) { return m.joining || m.replaced || !m.removed.empty(); }
-inline bool is_wide(const SnapshotMeta& m) { return is_wide(m.membership); }
-inline bool is_wide(const SnapshotManifest& m) { return is_wide(m.meta); }
-inline bool is_wide(const InstallSnapshotRequest& m) { return is_wide(m.manifest); }
-template <class T>
-constexpr bool is_wide(const T&) {
-  return false;
+inline std::uint8_t version_of(const Membership& m) {
+  if (m.feature_level != kBaseFeatureLevel)
+    return kFeatureLevelVersion;
+  return m.joining || m.replaced || !m.removed.empty() ? kWideMembershipVersion : kFormatVersion;
 }
+inline std::uint8_t version_of(const SnapshotMeta& m) { return version_of(m.membership); }
+inline std::uint8_t version_of(const SnapshotManifest& m) { return version_of(m.meta); }
+inline std::uint8_t version_of(const InstallSnapshotRequest& m) { return version_of(m.manifest); }
 template <class T>
-std::uint8_t version_of(const T& x) {
-  return is_wide(x) ? kWideMembershipVersion : kFormatVersion;
+constexpr std::uint8_t version_of(const T&) {
+  return kFormatVersion;
 }
 
 template <class Archive>
@@ -67,6 +67,8 @@ void serialize(Archive& archive, Membership& m) {
   archive(m.voters, m.outgoing_voters, m.learners, m.members);
   if (archive.version() >= kWideMembershipVersion)
     archive(m.joining, m.replaced, m.removed);
+  if (archive.version() >= kFeatureLevelVersion)
+    archive(m.feature_level, m.activation, m.kept_number);
 }
 
 // --- Whole values
@@ -128,7 +130,7 @@ Decoded<T> decode_record(std::string_view bytes) {
   return guarded([&] {
     const Bytes content(nullptr, checked(bytes));
     Input archive(content);
-    archive.expect_version(kWideMembershipVersion);
+    archive.expect_version(kFeatureLevelVersion);
     return read_message<T>(archive);
   });
 }
@@ -332,7 +334,7 @@ Decoded<FrameHeader> decode_frame_header(std::string_view bytes) {
 /// their version is all that is taken, so that it can be named.
 Hello read_hello(Input& archive, const Bytes& body) {
   Input again(body);
-  again.expect_version(kWideMembershipVersion);
+  again.expect_version(kFeatureLevelVersion);
   again.take_plain<std::uint8_t>();  // the number
   Hello version_only;
   again(version_only.protocol_version);
@@ -346,7 +348,7 @@ Decoded<std::variant<PeerMessage, Hello>> decode_frame_body(const FrameHeader& h
     if (checksum64(body.view()) != header.checksum)
       throw cereal::Exception("wrong checksum");
     Input archive(body);
-    archive.expect_version(kWideMembershipVersion);
+    archive.expect_version(kFeatureLevelVersion);
     const auto number = archive.take_plain<std::uint8_t>();
     if (number == kHelloNumber)
       return read_hello(archive, body);

@@ -29,6 +29,8 @@ constexpr std::uint8_t kFormatVersion = 1;
 /// Of records and frames that hold a membership with more than its first four fields. Without those it is
 /// written as version 1, as before there were more.
 constexpr std::uint8_t kWideMembershipVersion = 2;
+/// The same for a membership above the base feature level.
+constexpr std::uint8_t kFeatureLevelVersion = 3;
 constexpr std::size_t kLengthBytes = sizeof(std::uint32_t);
 constexpr std::size_t kChecksumBytes = sizeof(std::uint64_t);
 

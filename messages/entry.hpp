@@ -14,10 +14,11 @@ enum class EntryKind : std::uint8_t {
   membership = 2,  // payload: an encoded Membership
   tick = 3,        // no payload: carries its stamp only (safety rule 8)
   digest = 4,      // payload: 8 bytes, the number of a RAFT.DIGEST marker
+  clock_step = 5,  // no payload: time goes back to its timestamp; only where MachineTraits asks for it
 };
 
 /// One log entry. stamp_ms: milliseconds since the Unix epoch as agreed by the leader (safety rule 8);
-/// it never goes back from one index to the next.
+/// it never goes back from one index to the next, except at a clock_step entry.
 struct Entry {
   static constexpr const char* name = "Entry";
   LogId id;

@@ -86,6 +86,7 @@ struct MutantRow {
   X(prompt_overtakes,            "K73", "what the state machine can do at once overtakes what waits for it")                 \
   X(reads_behind_entries,        "K77", "reads that lie between entries are answered behind all of them")          \
   X(lost_link_deposes,           "K74", "any lost connection to the leader counts as its end, also when it is heard")   \
+  X(clock_step_forgotten,        "K78", "a restarted node goes on from the time before a clock step")                   \
   X(always_wrong,                "K19", "the canary: every 50th answer to a read of a string is another one")
 
 struct MarkRow {
@@ -198,6 +199,9 @@ struct MarkRow {
   X("data.replayed",             "after a restart the log was applied again from below its end")                     \
   X("data.failed",               "the data database failed and the machine stopped")                                 \
   X("key.tick_proposed",         "the leader proposed a tick because deadlines are due")                             \
+  X("key.ticks_in_bulk",         "the leader proposed several ticks at once to remove expired keys")                 \
+  X("clock.stepped_back",        "a leader appended a clock step")                                                   \
+  X("membership.activation",     "a leader raised the feature level")                                                \
   X("key.expired",               "an expired key was removed")                                                       \
   X("peer.refused_instance",     "a peer with another data directory under a known id was refused")                  \
   X("peer.bound",                "a peer's data directory was bound to its id")                                      \

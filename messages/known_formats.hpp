@@ -1,12 +1,12 @@
 #pragma once
 
-// What a program can read from a log, as one number that grows: members announce theirs in heartbeat replies,
-// and nothing is proposed that a member does not know (rolling upgrades, docs/formats.md). A program that
-// adds a kind of entry, or another coding of one, takes the next number and says so in format_of.
+// What a binary can read from a log, as one number that members announce in heartbeat replies: from
+// kBaseFeatureLevel on it is the newest feature level that the binary supports (feature_level.hpp).
 
 #include <cstdint>
 
 #include "messages/entry.hpp"
+#include "messages/feature_level.hpp"
 
 namespace kiwi {
 
@@ -15,10 +15,12 @@ inline constexpr std::uint16_t kFirstFormats = 1;
 /// Memberships that change: version 2.
 inline constexpr std::uint16_t kMembershipFormats = 2;
 /// The newest that this program knows.
-inline constexpr std::uint16_t kKnownFormats = kMembershipFormats;
+inline constexpr std::uint16_t kKnownFormats = kNewestFeatureLevel;
 
 /// The least that a node must know to read an entry of this kind that is proposed now.
 constexpr std::uint16_t format_of(EntryKind kind) {
+  if (kind == EntryKind::clock_step)
+    return kFeatureLevel3;
   return kind == EntryKind::membership ? kMembershipFormats : kFirstFormats;
 }
 

@@ -14,6 +14,8 @@ bool well_formed(const Membership& m) {
       !ascending(m.removed) || m.voters.empty() ||
       std::adjacent_find(m.members.begin(), m.members.end(), by_id) != m.members.end())
     return false;
+  if (m.feature_level < kBaseFeatureLevel)
+    return false;
   const auto known = [&](NodeId id) { return id.value != 0 && m.contains(id); };
   if (!std::all_of(m.voters.begin(), m.voters.end(), known) ||
       !std::all_of(m.outgoing_voters.begin(), m.outgoing_voters.end(), known) ||

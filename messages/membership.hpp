@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "messages/feature_level.hpp"
 #include "messages/ids.hpp"
 
 namespace kiwi {
@@ -49,7 +50,14 @@ struct Membership {
   NodeId replaced;              // 0: nobody
   /// Ids that were members once. They never come back (rule 11).
   std::vector<NodeId> removed;
-  auto fields() { return std::tie(voters, outgoing_voters, learners, members, joining, replaced, removed); }
+  std::uint16_t feature_level = kBaseFeatureLevel;
+  /// An activation entry changes no member, so it keeps the configuration number from before it.
+  bool activation = false;
+  Index kept_number;
+  auto fields() {
+    return std::tie(voters, outgoing_voters, learners, members, joining, replaced, removed, feature_level,
+                    activation, kept_number);
+  }
   friend bool operator==(const Membership&, const Membership&) = default;
 
   bool joint() const { return !outgoing_voters.empty(); }

@@ -55,9 +55,11 @@ struct LogWrite {
   Membership reset_membership;
   /// Nothing else waits for the caller's thread: a short write may be done there, if the disk is quick.
   bool at_once = false;
+  /// As far as it is known to be committed: the log store may use the formats of this level from now on.
+  std::uint16_t feature_level = kBaseFeatureLevel;
   auto fields() {
     return std::tie(stamp, write, has_vote, vote, truncate_from, entries, has_binding, binding, purge_to,
-                    reset_to, reset_membership_id, reset_membership, at_once);
+                    reset_to, reset_membership_id, reset_membership, at_once, feature_level);
   }
 };
 

@@ -87,6 +87,8 @@ void define_raft(CLI::App& app, NodeOptions& o) {
   add_number(
       app, "--extra-follower-ms", "MS", o.extra_follower_ms, 0u, 1'000u,
       "How often a leader sends new entries to deferred followers, which no majority needs; 0 defers none");
+  add_number(app, "--max-feature-level", "N", o.max_feature_level, kBaseFeatureLevel, kNewestFeatureLevel,
+             "The cluster activates no higher feature level; a lower value keeps a downgrade possible");
   app.add_option("--read-mode", o.read_mode,
                  "How a leader confirms a linearizable read: quorum (a ReadIndex round) or lease (by its "
                  "clock). Leases need the same mode, election timeout and heartbeat on all nodes; see "

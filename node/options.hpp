@@ -8,6 +8,7 @@
 #include <tl/expected.hpp>
 #include <vector>
 
+#include "messages/feature_level.hpp"
 #include "messages/ids.hpp"
 #include "messages/membership.hpp"
 #include "messages/parse_address.hpp"
@@ -29,6 +30,7 @@ struct NodeOptions {
   std::uint32_t election_timeout_ms = 500;  // drawn from this to twice this
   std::uint32_t heartbeat_ms = 100;
   std::uint32_t extra_follower_ms = 10;
+  std::uint16_t max_feature_level = kNewestFeatureLevel;
   std::uint32_t request_timeout_ms = 5000;
   std::uint32_t worker_threads = 1;
   std::uint32_t background_nice = 10;  // background.hpp

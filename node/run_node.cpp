@@ -117,6 +117,7 @@ ReplicaOptions replica_options(const NodeOptions& o, std::shared_ptr<spdlog::log
   r.tick_ms = o.tick_ms;
   r.extra_follower_ms = o.extra_follower_ms;
   r.request_timeout_ms = o.request_timeout_ms;
+  r.raft.formats = o.max_feature_level;
   r.raft.seed = random_number();
   r.raft.max_cached_bytes = kCachedLogBytes;
   r.raft.heartbeat_ticks = std::max(1u, o.heartbeat_ms / o.tick_ms);

@@ -9,6 +9,8 @@ kiwi_library(raft
     promotion.cpp
     stall_watch.cpp
   FAULT_SOURCES
+    activation.cpp
+    clock_step.cpp
     core.cpp
     election.cpp
     extra_followers.cpp

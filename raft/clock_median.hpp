@@ -31,6 +31,8 @@ class ClockMedian {
   /// A new term begins: nobody was heard.
   void forget();
   std::uint64_t agreed(const Membership& membership, NodeId self) const;
+  /// What the clock of another node says now; 0: it was not heard.
+  std::uint64_t estimate(NodeId node) const;
 
  private:
   struct Heard {
@@ -38,7 +40,6 @@ class ClockMedian {
     std::uint64_t clock_ms = 0;
     std::uint64_t at_elapsed_ms = 0;
   };
-  std::uint64_t estimate(NodeId node) const;
 
   std::uint64_t own_ms_ = 0;
   std::uint64_t elapsed_ms_ = 0;  // sum of the own clock's believable steps; never goes back

@@ -119,6 +119,8 @@ void Core::tick() {
   if (role_ == Role::leader) {
     tick_snapshots();
     tick_membership();
+    activate();
+    compare_clocks();
   }
   tick_transfer();
   apply_due_ = commit_;
@@ -135,7 +137,7 @@ void Core::step(NodeId from, PeerMessage message) {
 }
 
 tl::expected<Index, Refusal> Core::propose(EntryKind kind, Bytes payload) {
-  KIWI_ASSERT(kind != EntryKind::blank && kind != EntryKind::membership,
+  KIWI_ASSERT(kind != EntryKind::blank && kind != EntryKind::membership && kind != EntryKind::clock_step,
               "the core makes these entries itself");
   const auto refuse = [&](Refusal why) {
     ++counters_.proposals_refused;
@@ -150,7 +152,7 @@ tl::expected<Index, Refusal> Core::propose(EntryKind kind, Bytes payload) {
     return refuse(Refusal::no_space);
   if (transfer_)
     return refuse(Refusal::handing_over);
-  if (format_of(kind) > kFirstFormats && !everyone_knows(format_of(kind)))
+  if (format_of(kind) > membership().feature_level)
     return refuse(Refusal::not_known_to_all);
   // A single entry always fits: a limit below the largest entry must not refuse it for ever.
   const std::uint64_t waiting = log_.bytes_after(std::min(commit_, writes_.durable()));
@@ -179,7 +181,8 @@ void Core::bootstrap(Membership membership) {
 
 /// Appends to the own log; a membership counts from here on (Raft 6).
 void Core::append_entry(Entry entry) {
-  last_stamp_ms_ = std::max(last_stamp_ms_, entry.stamp_ms);
+  last_stamp_ms_ =
+      entry.kind == EntryKind::clock_step ? entry.stamp_ms : std::max(last_stamp_ms_, entry.stamp_ms);
   sizes_.appended(entry);
   if (entry.kind == EntryKind::membership) {
     auto membership = decode_membership(entry.payload.view());

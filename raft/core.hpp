@@ -47,7 +47,7 @@ enum class Refusal : std::uint8_t {
   too_large,         // the payload is above kMaxRequestBytes
   no_space,          // the own disk, or those of a majority, are nearly full
   handing_over,      // leadership is being transferred; ask again soon, here or at the next leader
-  not_known_to_all,  // a member does not know this kind of entry yet, or has not said (rolling upgrade)
+  not_known_to_all,  // this kind of entry needs a feature level that is not active
 };
 
 class Core {
@@ -144,6 +144,13 @@ class Core {
   /// A peer that knows a committed membership says that this node was removed (a refused handshake, say).
   void told_removed();
 
+  // --- Clock steps (raft/clock_step.cpp)
+  /// Leader: a majority's clocks have been well behind agreed_time_ms() for a while, and it may step back.
+  bool clock_step_due() const;
+  /// Appends the clock step and returns its index. Requires clock_step_due(), and that the state machine has
+  /// applied agreed_time_ms() and removed every key that expired by then.
+  Index step_clock_back();
+
   Output take_output();
 
   // --- Reading the state
@@ -155,6 +162,8 @@ class Core {
   std::vector<Member> peers() const;
   /// Leader: every member has said that it knows these formats (messages/known_formats.hpp).
   bool everyone_knows(std::uint16_t formats) const;
+  /// The newest feature level that is known to be committed.
+  std::uint16_t committed_feature_level() const { return memberships_.at(commit_).feature_level; }
   Role role() const;
   Term term() const;
   /// 0: not known.
@@ -180,6 +189,7 @@ class Core {
   /// The leader's time: max(last stamp, median of the voters' clocks) (rule 8). Elsewhere: the last stamp.
   /// While this node leads it never goes below what it said with an entry's stamp or a ReadyRead: a tick that
   /// is proposed after a read has a stamp of at least that read's now_ms, whatever the clocks do meanwhile.
+  /// Only step_clock_back() lowers it.
   std::uint64_t agreed_time_ms() const;
   /// Followers: everything that the leader had committed when it was first heard is applied (for -LOADING).
   bool caught_up_once() const;
@@ -308,6 +318,15 @@ class Core {
   void note_leaving();
   bool asked_as_voter() const;
 
+  // raft/activation.cpp: feature levels
+  std::uint16_t announced_level() const;
+  bool may_lack_level(const Progress& p) const;
+  void activate();
+
+  // raft/clock_step.cpp
+  std::uint64_t majority_clock_at_most() const;
+  void compare_clocks();
+
   // raft/transfer.cpp: thesis 3.10
   bool may_lead(const Progress& p) const;
   NodeId best_successor() const;
@@ -380,7 +399,7 @@ class Core {
   LogView log_;
   MembershipHistory memberships_;
   WriteStream writes_;
-  std::uint64_t last_stamp_ms_ = 0;  // the largest stamp ever seen in this log; never goes back
+  std::uint64_t last_stamp_ms_ = 0;  // the largest timestamp in this log since its last clock step
 
   // Invariant: purged <= applied_ <= handed_ <= min(commit_, durable) <= last. Each never goes back.
   Index commit_;
@@ -449,9 +468,11 @@ class Core {
   ReadQueue reads_;
   bool serving_reads_ = false;  // of whatever term
   ClockMedian clocks_;
-  std::uint64_t agreed_clock_ms_ = 0;  // clocks_.agreed() of now
-  std::uint64_t told_ms_ = 0;          // the largest now_ms of this term's reads
-  Index told_at_;                      // the position of the last read of this term
+  std::uint64_t agreed_clock_ms_ = 0;      // clocks_.agreed() of now
+  std::uint64_t told_ms_ = 0;              // the largest now_ms of this term's reads
+  std::uint32_t clocks_behind_ticks_ = 0;  // in a row
+  Index stepped_at_;                       // the last clock step of this term
+  Index told_at_;                          // the position of the last read of this term
 
   // --- Applying
   std::deque<Handed> applying_;  // handed out and not reported applied, oldest first

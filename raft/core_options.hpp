@@ -62,8 +62,10 @@ struct Options {
   /// A follower that was heard within this counts as live for compaction, and one that receives a snapshot as
   /// receiving when that came forward within it.
   std::uint32_t live_ticks = 200;
-  /// What this node announces (messages/known_formats.hpp). Lower in tests: a program that knows less.
+  /// What this node announces (messages/known_formats.hpp). A lower value postpones an activation.
   std::uint16_t formats = kKnownFormats;
+  /// As leader it raises the feature level once every member supports a higher one.
+  bool activates = false;
 };
 
 /// What the log store and the state machine found at start.

@@ -30,9 +30,11 @@ struct Counters {
   std::uint64_t membership_changes = 0;  // begun here
   std::uint64_t transfers = 0;           // begun here, for whatever reason
   std::uint64_t transfers_aborted = 0;
-  std::uint64_t handovers = 0;        // transfers for want of room on the own disk
-  std::uint64_t lease_reads = 0;      // among reads: confirmed by a lease, without a round
-  std::uint64_t early_pre_votes = 0;  // among pre_votes_started: the leader's process was gone
+  std::uint64_t handovers = 0;           // transfers for want of room on the own disk
+  std::uint64_t lease_reads = 0;         // among reads: confirmed by a lease, without a round
+  std::uint64_t early_pre_votes = 0;     // among pre_votes_started: the leader's process was gone
+  std::uint64_t clock_steps = 0;         // appended here
+  std::uint64_t last_clock_step_ms = 0;  // how far back
 };
 
 struct FollowerStatus {

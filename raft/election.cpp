@@ -263,6 +263,8 @@ void Core::become_leader() {
   clocks_.forget();
   lease_.begin();
   told_ms_ = 0;
+  clocks_behind_ticks_ = 0;
+  stepped_at_ = Index();
   told_at_ = Index(0);
   refresh_agreed_clock();
   // Raft 8: until an entry of the own term is committed, nobody knows what is.

@@ -318,7 +318,7 @@ std::uint64_t Core::may_leave_for(const Progress& p) const {
 void Core::replicate_to(Progress& p) {
   const Index end = let_go_;
   while (p.state() != ProgressState::snapshot) {
-    if (waits_for_room(p))
+    if (waits_for_room(p) || may_lack_level(p))
       return;
     if (!log_.term_at(p.next() - 1)) {
       p.need_snapshot();

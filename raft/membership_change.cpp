@@ -53,13 +53,13 @@ std::optional<ChangeRefusal> Core::not_now() const {
 tl::expected<Index, ChangeRefusal> Core::change_membership(const MembershipChange& change) {
   if (auto refusal = not_now())
     return tl::make_unexpected(std::move(*refusal));
-  const Index number = memberships_.current_id().index;
+  const Index number = memberships_.number();
   if (change.if_configuration && *change.if_configuration != number)
     return refuse(Kind::stale_condition, "the configuration is number " + to_string(number) + ", not " +
                                              to_string(*change.if_configuration));
   if (membership().joint() || membership().joining)
     return refuse(Kind::change_in_progress, "a change is under way since configuration " + to_string(number));
-  if (number > commit_ && !KIWI_MUTANT(change_before_own_commit))
+  if (memberships_.current_id().index > commit_ && !KIWI_MUTANT(change_before_own_commit))
     return refuse(Kind::change_in_progress, "configuration " + to_string(number) + " is not committed yet");
   auto next = planned(change);
   if (!next)
@@ -166,6 +166,8 @@ Index Core::append_membership(Membership next) {
   KIWI_ASSERT(role_ == Role::leader, "only a leader appends");
   if (next.joint())
     KIWI_MARK("membership.joint");
+  next.activation = next.feature_level != membership().feature_level;
+  next.kept_number = next.activation ? memberships_.number() : Index();
   Entry entry;
   entry.id = {vote_.term, log_.last().index + 1};
   entry.kind = EntryKind::membership;
@@ -294,8 +296,9 @@ ChangeStatus Core::change_status() const {
   using Phase = ChangeStatus::Phase;
   const Membership& now = membership();
   ChangeStatus s;
-  s.configuration = memberships_.current_id().index;
-  s.committed = s.configuration <= commit_;
+  s.configuration = memberships_.number();
+  s.entry = memberships_.current_id().index;
+  s.committed = s.entry <= commit_;
   s.joint = now.joint();
   s.node = now.joining;
   s.replaced = now.replaced;

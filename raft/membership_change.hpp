@@ -77,8 +77,9 @@ struct ChangeStatus {
     waiting_for_final,   // the entry of the new voters alone is not committed
     leaving,             // this leader is no voter any more and hands over
   };
-  /// Index of the newest membership entry; 0: the initial membership.
+  /// Index of the newest membership entry that is no activation; 0: the initial membership.
   Index configuration;
+  Index entry;             // of the newest one of any kind
   bool committed = false;  // as far as this node knows
   bool joint = false;
   Phase phase = Phase::none;

@@ -17,6 +17,8 @@ class MembershipHistory {
 
   const Membership& current() const;
   LogId current_id() const;
+  /// What operators call the configuration: the index of the newest entry that is no activation.
+  Index number() const { return current().activation ? current().kept_number : current_id().index; }
   /// The one that returns when the current one is truncated; empty when there is none.
   const Membership& before_current() const;
   /// The newest one that is committed when everything up to `commit` is; empty when none is known.

@@ -80,9 +80,11 @@ void Core::emit_reads(Index handed_before) {
 }
 
 /// A read at `at` comes before entry at + 1, so its time must not be later than that entry's stamp. Positions
-/// of reads never fall, and so neither do their times.
+/// of reads never fall, and so neither do their times, but for a clock step.
 std::uint64_t Core::time_of_read(Index at) {
   KIWI_ASSERT(at >= told_at_, "the positions of reads never fall");
+  if (at < stepped_at_)
+    return 1;  // the state machine had reached the time before the step when that was appended
   std::uint64_t now = 1;
   if (at == log_.last().index)
     now = agreed_time_ms();

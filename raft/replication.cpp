@@ -118,6 +118,7 @@ void Core::truncate_from(Index from) {
   KIWI_ASSERT(from > commit_, "a committed entry is never removed");
   KIWI_MARK("log.overwritten");
   log_.truncate_from(from);
+  last_stamp_ms_ = 0;  // the entry that replaces them sets it
   sizes_.truncated_from(from);
   writes_.truncated(from);
   std::erase_if(held_acks_, [&](const HeldAck& a) { return a.match >= from; });
@@ -164,7 +165,7 @@ void Core::release_held() {
     answer.round = *held_heartbeat_round_;
     answer.clock_ms = clocks_.own();
     answer.wants_snapshot = needs_snapshot() && !installing_;
-    answer.formats = options_.formats;
+    answer.formats = announced_level();
     answer.promise_ms = stated_promise_ms();
     answer.room = room_;
     send(leader_of_term_, answer);

@@ -105,7 +105,7 @@ void Core::offer(Progress& p) {
 void Core::tick_snapshots() {
   for (Progress& p : progress_) {
     // Nothing is built for one that is not there to receive it.
-    if (!p.takes_snapshot() || !p.active(now_ticks_, options_.election_ticks_max) ||
+    if (!p.takes_snapshot() || may_lack_level(p) || !p.active(now_ticks_, options_.election_ticks_max) ||
         p.offer_idle(now_ticks_) < p.offer_wait(options_.offer_ticks))
       continue;
     // One that the log has left behind is of no use: the follower could not go on from it.
@@ -299,6 +299,7 @@ void Core::finish_install() {
     log_ = LogView(last, {}, last);
     sizes_.reset(last.index);
     held_acks_.clear();
+    last_stamp_ms_ = meta.timestamp_ms;
   }
   commit_ = std::max(commit_, last.index);
   handed_ = applied_ = data_durable_ = last.index;
@@ -306,7 +307,6 @@ void Core::finish_install() {
   applying_bytes_ = 0;
   fetched_.clear();
   open_fetches_.clear();
-  last_stamp_ms_ = std::max(last_stamp_ms_, meta.timestamp_ms);
   receiving_.clear();
   received_bytes_ = 0;
   memberships_.reset(meta.membership_id, meta.membership, last.index, keeps);

@@ -100,6 +100,18 @@ void add_counters(const raft::Counters& counters, InfoText& out) {
   out.add("raft_transfers_aborted", counters.transfers_aborted);
 }
 
+void add_feature_levels(const NodeStatus& status, InfoText& out) {
+  out.add("raft_feature_level", status.feature_level);
+  out.add("raft_supported_feature_level", kNewestFeatureLevel);
+  if (status.role != raft::Role::leader)
+    return;
+  std::vector<NodeId> outdated;
+  for (const auto& follower : status.followers)
+    if (follower.formats != 0 && follower.formats < kNewestFeatureLevel)
+      outdated.push_back(follower.id);
+  out.add("raft_outdated_nodes", ids(outdated));
+}
+
 void add_scrub(const std::string& name, const ScrubFigures& scrub, InfoText& out) {
   out.add(name + "rounds", scrub.rounds);
   out.add(name + "bytes", scrub.bytes);
@@ -194,6 +206,9 @@ void info_raft(const InfoSources& from, InfoText& out) {
   out.add("raft_needs_snapshot", status.needs_snapshot ? 1 : 0);
   out.add("raft_pending_proposals", status.pending_proposals);
   out.add("raft_agreed_time_ms", status.agreed_time_ms);
+  out.add("raft_clock_steps", status.counters.clock_steps);
+  out.add("raft_last_clock_step_ms", status.counters.last_clock_step_ms);
+  add_feature_levels(status, out);
   add_membership(status, out);
   out.add("raft_connected_peers", ids(status.connected_peers));
   if (status.disk_reserve_bytes != 0) {

@@ -75,7 +75,8 @@ struct NodeStatus {
   bool caught_up = false;
   Membership membership;
   raft::ChangeStatus change;
-  bool removed = false;   // this node was removed from its cluster
+  std::uint16_t feature_level = kBaseFeatureLevel;  // committed
+  bool removed = false;                             // this node was removed from its cluster
   Member leader_outside;  // the leader, when it is not in `membership`; id 0: none, or not known
   Index commit;
   Index applied;

@@ -20,6 +20,7 @@
 #include "messages/snapshot_meta.hpp"
 #include "messages/storage_calls.hpp"
 #include "messages/storage_error.hpp"
+#include "statemachine/machine_traits.hpp"
 
 namespace kiwi {
 
@@ -99,6 +100,8 @@ class SnapshotBuilder {
 class StateMachine {
  public:
   virtual ~StateMachine() = default;
+
+  virtual MachineTraits traits() const { return {}; }
 
   /// What is applied. Right after opening: what a crash left, from where the log is applied again.
   virtual AppliedState applied_state() const = 0;

@@ -34,6 +34,8 @@ Replica spawn_replica(caf::actor_system& system, OpenedReplica opened, ReplicaOp
   options.instance = opened.identity.instance;
   options.address = opened.identity.address;
   options.raft.id = options.id;
+  options.raft.activates = true;
+  options.machine = opened.machine->traits();
   options.raft.follower_apply_entries = kFollowerApplyEntries;
   options.raft.hold_back_bytes = kHoldBackBytes;
   options.raft.extra_backlog_bytes = options.extra_follower_ms == 0 ? 0 : kExtraBacklogBytes;

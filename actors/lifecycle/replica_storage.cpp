@@ -194,19 +194,32 @@ Result<OpenedReplica> open_replica(const OpenOptions& o) {
   r.applied = applied.applied;
   r.marks = recovered.marks;
   r.entry_bytes = recovered.entry_bytes;
-  r.last_stamp_ms = std::max(recovered.last_stamp_ms, applied.stamp_ms);
+  // Not the later of the two: the log may hold a clock step that the applied state has not reached.
+  r.last_stamp_ms =
+      applied.applied.index >= recovered.last.index ? applied.stamp_ms : recovered.last_stamp_ms;
+  if (KIWI_MUTANT(clock_step_forgotten))
+    r.last_stamp_ms = std::max(r.last_stamp_ms, applied.stamp_ms);
   // The newer of two: a data database that was put back from an older copy knows less than the log's base.
   const bool base_is_newer =
-      recovered.base_membership && recovered.base_membership->first.index > applied.membership_id.index;
+      recovered.base_membership && recovered.base_membership->first.index >= applied.membership_id.index;
   if (!applied.membership.members.empty() && !base_is_newer)
     r.memberships.emplace_back(applied.membership_id, applied.membership);
   else if (recovered.base_membership)  // the applied state that knew it is lost
     r.memberships.push_back(std::move(*recovered.base_membership));
   else if (!recovered.identity.initial_membership.members.empty())
     r.memberships.emplace_back(LogId{}, recovered.identity.initial_membership);
-  for (auto& [id, membership] : recovered.memberships)
-    if (id.index > applied.applied.index)
+  // The log's copy wins: an application's state machine may not keep memberships, or not their feature level.
+  for (auto& [id, membership] : recovered.memberships) {
+    if (!r.memberships.empty() && id == r.memberships.back().first)
+      r.memberships.pop_back();
+    if (r.memberships.empty() || id.index > r.memberships.back().first.index)
       r.memberships.emplace_back(id, std::move(membership));
+  }
+  if (!r.memberships.empty() && r.memberships.back().second.feature_level > kNewestFeatureLevel)
+    return tl::unexpected(
+        StorageError{StorageSubject::log, StorageVerb::open, StorageKind::mismatch,
+                     o.dir + " has " + unsupported_level_text(r.memberships.back().second.feature_level),
+                     StorageOutcome::not_written});
   return opened;
 }
 

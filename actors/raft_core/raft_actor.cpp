@@ -16,6 +16,7 @@ namespace kiwi {
 
 void RaftState::start() {
   applied_stamp_ms = core->agreed_time_ms();
+  logged_level = core->membership().feature_level;
   if (snapshots)
     self->send(snapshots, ConnectOutlet{caf::actor_cast<SnapshotOutlet>(self)});
   follow_membership();
@@ -32,10 +33,7 @@ void RaftState::tick() {
   core->tick();
   give_up_old();
   end_unused_links();
-  // Rule 8: deadlines are due and nothing else carries the time into the log.
-  if (next_deadline_ms != 0 && waiting.empty() && core->leader_ready() &&
-      core->agreed_time_ms() >= next_deadline_ms)
-    propose_tick();
+  keep_time();
   drive();
 }
 
@@ -64,6 +62,8 @@ void RaftState::drive() {
   if (!stale_reads.empty())
     core->apply_promptly();
   for (auto out = core->take_output(); !out.empty() && !stopping; out = core->take_output()) {
+    if (out.membership_changed && !supports_level())
+      return;
     if (out.lost_leadership) {
       options.log->warn("event=leadership_lost node={} term={} reason={}", options.id.value,
                         core->term().value, raft::to_string(out.step_down));
@@ -130,6 +130,7 @@ void RaftState::write_log(raft::Output& out) {
     call.reset_membership = installed_membership.second;
   }
   call.entries = std::move(out.entries);
+  call.feature_level = core->committed_feature_level();
   call.at_once = may_write_at_once();
   const auto handed = self->clock().now();
   const bool leads = core->role() == raft::Role::leader && !call.entries.empty();
@@ -284,6 +285,7 @@ void RaftState::applied(Applied& m) {
     note_queries(-1);
   for (auto& answers : m.reads) queries_answered(answers);
   release_held(m.stamp_ms);
+  drain_expired();
   if (!deliver_answers())
     schedule_drive();
 }
@@ -315,6 +317,19 @@ void RaftState::membership_changed() {
       options.id.value, change.configuration.value, change.committed, ids(m.voters), ids(m.outgoing_voters),
       ids(m.learners), raft::to_string(change.phase));
   follow_membership();
+}
+
+bool RaftState::supports_level() {
+  const auto level = core->membership().feature_level;
+  if (level > kNewestFeatureLevel) {
+    const StorageError error{StorageSubject::log, StorageVerb::write, StorageKind::mismatch,
+                             "the cluster has " + unsupported_level_text(level), StorageOutcome::not_written};
+    fail(to_caf_error(error), error.subject, error.verb);
+    return false;
+  }
+  if (std::exchange(logged_level, level) != level)
+    options.log->info("event=feature_level node={} feature_level={}", options.id.value, level);
+  return true;
 }
 
 void RaftState::fail(const caf::error& reason, StorageSubject subject, StorageVerb verb) {

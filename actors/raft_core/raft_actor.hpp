@@ -152,6 +152,8 @@ struct RaftState {
   void applied(Applied& result);
   void role_changed();
   void membership_changed();
+  /// False: the log has a feature level that this binary does not support, and the replica stops.
+  bool supports_level();
   /// Asks for the disk's room now and then (option disk_reserve_bytes).
   void ask_for_room();
   void disk_space(const DiskSpace& space);
@@ -176,7 +178,6 @@ struct RaftState {
   void release_stale_reads();
   /// Requires an index that the core just gave this leader.
   void wait_for(Index index, Origin origin);
-  void propose_tick();
   enum class QueryKind { linearizable, stale };
   void run_queries(std::vector<StateQuery> queries, QueryKind kind);
   void ask_machine(StateQueryBatch batch, QueryKind kind);
@@ -198,6 +199,14 @@ struct RaftState {
   /// wait for it (Submit::follows_up).
   bool deliver_answers();
   NodeAddress leader_address() const;
+
+  // --- raft_time.cpp
+  /// Leader, once per tick: carries the time into the log when expiry or a clock step needs it.
+  void keep_time();
+  /// After each applied batch.
+  void drain_expired();
+  /// Nothing while an earlier one is in flight.
+  void propose_tick(std::uint32_t count = 1);
 
   // --- raft_peers.cpp
   void from_peer(FromPeer& m);
@@ -310,6 +319,8 @@ struct RaftState {
   std::uint64_t next_token = 1;
   std::unordered_map<std::uint64_t, ClientWrites> writers;  // never iterated
   bool tick_in_flight = false;
+  std::uint32_t bulk_ticks = 1;  // for the next drain_expired()
+  std::uint16_t logged_level = kBaseFeatureLevel;
   std::uint64_t applied_stamp_ms = 0;
   std::uint64_t next_deadline_ms = 0;
 

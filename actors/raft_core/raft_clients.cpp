@@ -46,6 +46,9 @@ void RaftState::submit(Submit& m) {
 }
 
 caf::result<ClientResponse> RaftState::propose(Propose& m) {
+  if (options.machine.reject != nullptr)
+    if (auto reply = options.machine.reject(m.payload))
+      return ClientResponse{Index(), std::move(*reply)};
   auto promise = self->make_response_promise<ClientResponse>();
   read_clocks();
   propose_for(promise, EntryKind::command, std::move(m.payload));
@@ -167,17 +170,6 @@ bool RaftState::note_queries(int more) {
   const bool round_may_begin = queries_out == 0 && core->round_waits();
   core->serving_reads(queries_out > 0);
   return round_may_begin;
-}
-
-void RaftState::propose_tick() {
-  if (tick_in_flight)
-    return;
-  if (auto index = core->propose(EntryKind::tick, {})) {
-    KIWI_MARK("key.tick_proposed");
-    tick_in_flight = true;
-    wait_for(*index, OwnTick{});
-    schedule_drive();
-  }
 }
 
 void RaftState::run_queries(std::vector<StateQuery> queries, QueryKind kind) {

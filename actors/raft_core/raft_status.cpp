@@ -17,6 +17,7 @@ NodeStatus RaftState::status_without_figures() const {
   s.has_cluster = core->has_cluster();
   s.caught_up = core->caught_up_once();
   s.membership = core->membership();
+  s.feature_level = core->committed_feature_level();
   s.change = core->change_status();
   s.removed = core->removed() && core->role() != raft::Role::leader;
   if (s.leader && !s.membership.contains(s.leader)) {

@@ -12,6 +12,7 @@
 #include "messages/membership.hpp"
 #include "messages/stage_times.hpp"
 #include "raft/core.hpp"
+#include "statemachine/machine_traits.hpp"
 
 namespace spdlog {
 class logger;
@@ -30,6 +31,7 @@ struct ReplicaOptions {
   NodeAddress address;
   std::string cluster_token;
   raft::Options raft;
+  MachineTraits machine;
   /// Real length of one tick of the core, milliseconds. With raft.election_ticks_* 10..20 and 50 ms an
   /// election time-out is 0.5 to 1 s; heartbeats go every 100 ms.
   std::uint32_t tick_ms = 50;

@@ -97,6 +97,8 @@ struct EmbeddedOptions {
   std::function<std::uint64_t()> unix_clock_ms;
   /// Empty: nothing is logged.
   std::shared_ptr<spdlog::logger> log;
+  /// The cluster activates no higher feature level; kBaseFeatureLevel keeps a downgrade to 0.1.0 possible.
+  std::uint16_t max_feature_level = kNewestFeatureLevel;
 };
 
 /// Owns a running replica: its actors and its data directory. Must end before the actor_system.

@@ -91,6 +91,7 @@ WorldOptions options_of(const script::Scenario& scenario) {
   options.compaction.flush_distance = settings.flush_distance;
   options.compaction.laggard_bytes = settings.log_laggard;
   options.snapshot_bytes_per_second = settings.snapshot_rate;
+  options.max_feature_level = settings.feature_level;
   options.lease = settings.lease;
   options.disk_reserve_bytes = settings.disk_reserve;
   options.scrub_bytes_per_second = settings.scrub;

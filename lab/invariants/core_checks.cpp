@@ -140,7 +140,8 @@ void CoreChecks::check_membership(NodeMemory& memory, const CoreSeen& now, const
   const auto& next = *now.membership;
   const auto& known = memory.membership;
   if (next.voters == known.voters && next.outgoing_voters == known.outgoing_voters &&
-      next.learners == known.learners && next.joining == known.joining)
+      next.learners == known.learners && next.joining == known.joining &&
+      next.feature_level == known.feature_level)
     return;
   // The entry that made a fresh node a member, and told it who the others are, may be truncated.
   if (!known.voters.empty() && next.voters.empty() && memory.configuration.index <= memory.seen.commit)

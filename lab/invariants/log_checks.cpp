@@ -154,7 +154,7 @@ void LogChecks::call(NodeId node, std::uint64_t epoch, const LogWrite& call) {
                           to_string(previous) + " with hash " + std::to_string(hash_of(entry)) +
                           ", but it was known after one of term " + to_string(record.previous) +
                           " with hash " + std::to_string(record.hash));
-      if (entry.stamp_ms < stamp)
+      if (entry.stamp_ms < stamp && entry.kind != EntryKind::clock_step)
         findings_.add(Check::time_in_log, name_of(node) + " takes entry " + to_string(entry.id) +
                                               " of time " + std::to_string(entry.stamp_ms) +
                                               " after one of time " + std::to_string(stamp));

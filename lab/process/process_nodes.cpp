@@ -115,6 +115,9 @@ tl::expected<void, std::string> ProcessBackend::Impl::start_node(Node& node) {
     arguments.emplace_back(flag);
     arguments.push_back(std::move(value));
   };
+  if (s.feature_level != kNewestFeatureLevel) {
+    add("--max-feature-level", std::to_string(s.feature_level));
+  }
   if (!node.fresh) {
     add("--initial-cluster", initial_cluster());
   }

@@ -98,6 +98,11 @@ constexpr ValueSpec kCluster[] = {
      .fallback = "128MB",
      .summary = "a live follower that lags keeps the log up to this size; beyond it gets a snapshot",
      .least = 1024},
+    {.name = "feature-level",
+     .type = number,
+     .summary = "the cluster activates no higher feature level; the newest without it",
+     .least = kBaseFeatureLevel,
+     .most = kNewestFeatureLevel},
     {.name = "snapshot-rate",
      .type = byte_rate,
      .summary = "most bytes of snapshots that a node sends; no limit without it",
@@ -285,6 +290,8 @@ ClusterSettings cluster_settings(const Scenario& scenario) {
   s.log_laggard = checked(read_bytes(values["log-laggard"]));
   const auto rate = values["snapshot-rate"];
   s.snapshot_rate = rate.empty() ? 0 : checked(read_byte_rate(rate));
+  if (const auto level = values["feature-level"]; !level.empty())
+    s.feature_level = static_cast<std::uint16_t>(checked(read_number(level)));
   s.lease = values["reads"] == "lease";
   s.run = checked(read_duration(values["run"]));
   s.settle = checked(read_duration(values["settle"]));

@@ -14,6 +14,7 @@
 #include "lab/script/spec.hpp"
 #include "lab/script/values.hpp"
 #include "lab/time.hpp"
+#include "messages/feature_level.hpp"
 
 namespace kiwi::lab::script {
 
@@ -53,13 +54,14 @@ struct ClusterSettings {
   std::uint64_t log_entries = 0;     // the same, as a number
   Time log_age{0};                   // what is older is purged in any case
   std::uint64_t flush_distance = 1;  // CompactionLimits::flush_distance
-  std::uint64_t log_laggard = 0;     // bytes of log that wait for a follower that lags
-  std::uint64_t snapshot_rate = 0;   // bytes per second that a node sends; 0: no limit
-  bool lease = false;                // reads by lease; raft::Options::lease
-  Time run{0};                       // the run lasts at least this long
-  Time settle{0};                    // after the last fault ended: the longest wait until all is well
-  bool heal_at_end = true;           // links, disks and nodes are made whole before the last checks
-  std::uint64_t floor = 0;           // fewer finished client operations than this: vacuous
+  std::uint16_t feature_level = kNewestFeatureLevel;
+  std::uint64_t log_laggard = 0;    // bytes of log that wait for a follower that lags
+  std::uint64_t snapshot_rate = 0;  // bytes per second that a node sends; 0: no limit
+  bool lease = false;               // reads by lease; raft::Options::lease
+  Time run{0};                      // the run lasts at least this long
+  Time settle{0};                   // after the last fault ended: the longest wait until all is well
+  bool heal_at_end = true;          // links, disks and nodes are made whole before the last checks
+  std::uint64_t floor = 0;          // fewer finished client operations than this: vacuous
 };
 
 struct FuzzSettings {

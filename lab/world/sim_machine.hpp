@@ -45,6 +45,7 @@ class SimStateMachine final : public StateMachine {
       seat_ = nullptr;
   }
 
+  MachineTraits traits() const override { return inner_->traits(); }
   AppliedState applied_state() const override { return inner_->applied_state(); }
   Result<ApplyResult> apply(const std::vector<Entry>& entries) override {
     auto result = inner_->apply(entries);

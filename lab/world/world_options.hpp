@@ -8,6 +8,7 @@
 #include <string>
 
 #include "lab/time.hpp"
+#include "messages/feature_level.hpp"
 #include "raft/log_sizes.hpp"
 
 namespace kiwi::lab {
@@ -63,6 +64,7 @@ struct WorldOptions {
   std::uint64_t snapshot_bytes_per_second = 0;
   /// raft::Options::lease, measured with each node's own steady clock.
   bool lease = false;
+  std::uint16_t max_feature_level = kNewestFeatureLevel;
   /// ReplicaOptions::disk_reserve_bytes. 0: the disks' room is not looked at.
   std::uint64_t disk_reserve_bytes = 0;
   /// ReplicaOptions::scrub_bytes_per_second.

@@ -97,8 +97,10 @@ CommandResult<storage::Identity> become_alone(const std::string& dir) {
   identity.origin = "recovered as the sole survivor of cluster " + hex(identity.cluster.value) + " at " +
                     to_string(restored.last) + " by instance " + hex(random_number());
   identity.cluster = cluster_id_of(identity.initial_membership, "", identity.origin);
+  const auto level =
+      restored.memberships.empty() ? kBaseFeatureLevel : restored.memberships.back().second.feature_level;
   const auto step = founding_entry(restored.last, restored.vote.term, identity.node, restored.last_stamp_ms,
-                                   identity.initial_membership);
+                                   identity.initial_membership, level);
   if (auto begun = opened->log->begin_new_cluster(identity, step); !begun)
     return command_failed(begun.error());
   return identity;

@@ -148,10 +148,8 @@ Result<SnapshotManifest> read_backup(rocksdb::Env* given, const std::string& fol
   auto manifest = decode_snapshot_manifest(bytes);
   if (!manifest)
     return failed(StorageKind::corruption, path + ": " + manifest.error().what);
-  if (manifest->format != data_format::kFormatVersion)
-    return failed(StorageKind::mismatch, folder + " has data format " + std::to_string(manifest->format) +
-                                             "; this program knows only " +
-                                             std::to_string(data_format::kFormatVersion));
+  if (auto known = check_formats(*manifest, folder); !known)
+    return tl::unexpected(known.error());
   auto nameless = *manifest;
   nameless.meta.snapshot_id.clear();
   if (snapshot_id_of(nameless) != manifest->meta.snapshot_id)

@@ -118,7 +118,7 @@ class Restore {
     if (!store)
       return tl::unexpected(store.error());
     const auto step = founding_entry(meta.last_log_id, meta.last_log_id.term, NodeId(), meta.timestamp_ms,
-                                     plan_.identity.initial_membership);
+                                     plan_.identity.initial_membership, meta.membership.feature_level);
     if (auto written = (*store)->write({step}); !written)
       return tl::unexpected(written.error());
     return checked(storage::sync_dir(env_, plan_.dir), plan_.dir);
@@ -137,7 +137,8 @@ Result<DataReport> restore_directory(const RestorePlan& plan, const storage::Ver
 }
 
 LogWrite founding_entry(LogId last, Term newest_term, NodeId vote, std::uint64_t stamp_ms,
-                        const Membership& membership) {
+                        Membership membership, std::uint16_t feature_level) {
+  membership.feature_level = feature_level;
   Entry entry;
   entry.id = {std::max(newest_term, last.term) + 1, last.index + 1};
   entry.kind = EntryKind::membership;

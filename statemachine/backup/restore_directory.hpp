@@ -39,6 +39,6 @@ Result<DataReport> restore_directory(const RestorePlan& plan, const storage::Ver
 /// vote for `vote` in that term. It counts as soon as it is in the log (Raft 6), so all nodes of the cluster
 /// must begin with the same.
 LogWrite founding_entry(LogId last, Term newest_term, NodeId vote, std::uint64_t stamp_ms,
-                        const Membership& membership);
+                        Membership membership, std::uint16_t feature_level);
 
 }  // namespace kiwi

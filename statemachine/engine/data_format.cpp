@@ -156,9 +156,9 @@ std::optional<SystemState> decode_state(std::string_view value) {
   return state;
 }
 
-std::string encode_format() {
+std::string encode_format(std::uint32_t version) {
   std::string out(kMagic);
-  for (int i = 0; i < 4; ++i) out.push_back(static_cast<char>(kFormatVersion >> (8 * i)));
+  for (int i = 0; i < 4; ++i) out.push_back(static_cast<char>(version >> (8 * i)));
   return out;
 }
 

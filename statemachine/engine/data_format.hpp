@@ -9,7 +9,7 @@
 //   'e'    'e' be64(deadline_ms) key                   empty: the index of keys that have a deadline
 //   'c'    'c' be64(version) subkey                    reserved: elements of lists, hashes, sets, sorted sets
 //   'g'    'g' be64(version)                           reserved: a deleted collection whose elements remain
-//   's'    's' "format"                                magic "kiwi-data", le32(kFormatVersion)
+//   's'    's' "format"                                magic "kiwi-data", le32(format version)
 //          's' "membership"                            messages/codec.hpp: encode_membership
 //          's' "state"                                 the SystemState, drawn below
 //
@@ -39,11 +39,17 @@
 #include <string_view>
 
 #include "messages/bytes.hpp"
+#include "messages/feature_level.hpp"
 #include "messages/ids.hpp"
 
 namespace kiwi::data_format {
 
-inline constexpr std::uint32_t kFormatVersion = 1;
+/// The newest. It differs from format 1 only in that the membership may have a feature level, which version
+/// 0.1.0 would take for corruption. The format row changes in one step with the membership row.
+inline constexpr std::uint32_t kFormatVersion = 2;
+constexpr std::uint32_t format_at(std::uint16_t feature_level) {
+  return feature_level >= kFeatureLevel3 ? kFormatVersion : 1;
+}
 inline constexpr std::string_view kMagic = "kiwi-data";
 inline constexpr unsigned kCursorBits = 48;
 
@@ -85,7 +91,7 @@ struct Record {
 /// What the machine knows besides keys.
 struct SystemState {
   LogId applied;
-  std::uint64_t clock_ms = 0;  // the largest stamp applied (rule 8)
+  std::uint64_t clock_ms = 0;  // the largest timestamp applied since the last clock step
   LogId membership_id;
   std::uint64_t keys = 0;              // rows in space 'k'
   std::uint64_t keys_with_expiry = 0;  // rows in space 'e'
@@ -123,7 +129,7 @@ bool decode_record(std::string_view value, Meta& meta, std::string_view& payload
 std::string encode_state(const SystemState& state);
 std::optional<SystemState> decode_state(std::string_view value);
 
-std::string encode_format();
+std::string encode_format(std::uint32_t version);
 /// The version that the row tells, or nothing when it is not ours.
 std::optional<std::uint32_t> decode_format(std::string_view value);
 

@@ -12,8 +12,10 @@ void WriteBack::write() {
   const auto& changes = *content_.changes;
   const auto give_all = [&](RowSink& rows) {
     changes.collect(rows);
-    if (content_.membership_row)
+    if (content_.membership_row) {
+      rows.put(data_format::kFormatRow, content_.format_row);
       rows.put(data_format::kMembershipRow, *content_.membership_row);
+    }
     if (!content_.state_row.empty())
       rows.put(data_format::kStateRow, content_.state_row);
   };

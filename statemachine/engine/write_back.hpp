@@ -24,6 +24,7 @@ class WriteBack {
     std::shared_ptr<const Generation> changes;
     std::string state_row;  // empty: not written
     std::optional<std::string> membership_row;
+    std::string format_row;  // written with membership_row
     Index applied;
     std::uint64_t least_table_bytes = 0;  // a generation of so many becomes a table
   };

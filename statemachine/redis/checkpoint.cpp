@@ -227,12 +227,18 @@ Result<std::vector<SnapshotFile>> CheckpointBuilder::link_current_files(const st
 }
 
 Result<void> CheckpointBuilder::accepts(const SnapshotManifest& manifest) const {
-  if (manifest.format == data_format::kFormatVersion)
+  return check_formats(manifest, "snapshot " + manifest.meta.snapshot_id);
+}
+
+Result<void> check_formats(const SnapshotManifest& manifest, const std::string& name) {
+  const auto level = manifest.meta.membership.feature_level;
+  if (level > kNewestFeatureLevel)
+    return failed(StorageVerb::open, StorageKind::mismatch, name + " has " + unsupported_level_text(level));
+  if (manifest.format == data_format::format_at(level))
     return {};
   return failed(StorageVerb::open, StorageKind::mismatch,
-                "snapshot " + manifest.meta.snapshot_id + " has data format " +
-                    std::to_string(manifest.format) + ", this program knows format " +
-                    std::to_string(data_format::kFormatVersion));
+                name + " has data format " + std::to_string(manifest.format) +
+                    ", this program knows format " + std::to_string(data_format::format_at(level)));
 }
 
 Result<void> CheckpointBuilder::check_received(const SnapshotMeta& meta, const std::string& folder) {
@@ -273,7 +279,7 @@ Result<SnapshotMeta> read_checkpoint(const DatabaseOptions& options, rocksdb::En
     else if (!status.ok())
       return failed(status, StorageVerb::open, folder);
   const auto version = data_format::decode_format(format);
-  if (!version || *version != data_format::kFormatVersion)
+  if (!version || *version == 0 || *version > data_format::kFormatVersion)
     return failed(StorageVerb::open, StorageKind::mismatch, folder + " is not of this data format");
   const auto state = data_format::decode_state(state_row);
   auto membership = decode_membership(membership_row);
@@ -304,7 +310,7 @@ Result<SnapshotManifest> manifest_of_checkpoint(const DatabaseOptions& options, 
     return tl::unexpected(meta.error());
   SnapshotManifest manifest;
   manifest.meta = std::move(*meta);
-  manifest.format = data_format::kFormatVersion;
+  manifest.format = data_format::format_at(manifest.meta.membership.feature_level);
   manifest.files = std::move(files);
   manifest.meta.snapshot_id = snapshot_id_of(manifest);
   return manifest;

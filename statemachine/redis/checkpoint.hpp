@@ -55,6 +55,9 @@ Result<SnapshotMeta> read_checkpoint(const DatabaseOptions& options, rocksdb::En
 Result<void> check_checkpoint(const DatabaseOptions& options, rocksdb::Env& env, const SnapshotMeta& meta,
                               const std::string& folder);
 
+/// Mismatch: this version cannot read the snapshot or backup, which the error calls `name`.
+Result<void> check_formats(const SnapshotManifest& manifest, const std::string& name);
+
 /// The name of a snapshot whose manifest is `nameless` but for its id (docs/formats.md).
 std::string snapshot_id_of(const SnapshotManifest& nameless);
 /// The manifest, with its id, of the database in `folder`, which nobody changes and which holds nothing else,

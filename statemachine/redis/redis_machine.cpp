@@ -33,6 +33,25 @@ std::uint64_t mix(std::uint64_t x) {
                         StorageOutcome::not_written});
 }
 
+/// Going on would let this replica diverge from those that know the command.
+[[noreturn]] void unknown_in_log(const Entry& entry, const RedisCommand& command) {
+  constexpr std::size_t kQuotedBytes = 32;
+  std::string name(command.args[0].view().substr(0, kQuotedBytes));
+  std::ranges::replace_if(
+      name, [](char c) { return c <= ' ' || c > '~' || c == '"'; }, '?');
+  throw StorageFailure({StorageSubject::log, StorageVerb::read, StorageKind::mismatch,
+                        "log entry " + to_string(entry.id) + " holds the command '" + name +
+                            "', which this version does not know; upgrade this node",
+                        StorageOutcome::not_written});
+}
+
+std::optional<Reply> reject_unknown(const Bytes& payload) {
+  const auto request = decode_request(payload);
+  if (!request || find_handler(request->command.args[0].view()) != nullptr)
+    return std::nullopt;
+  return Reply::error(unknown_command_error(request->command));
+}
+
 /// An empty request for what is no command.
 Decoded<ClientRequest> decode_command(const Entry& entry) {
   return entry.kind == EntryKind::command ? decode_request(entry.payload) : ClientRequest{};
@@ -59,6 +78,10 @@ void note_data_failed(Database& database, const StorageError& error) {
 RedisMachine::RedisMachine(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 RedisMachine::~RedisMachine() = default;
 
+MachineTraits RedisMachine::traits() const {
+  return {.steps_clock_back = true, .expires_in_slices = true, .reject = reject_unknown};
+}
+
 AppliedState RedisMachine::applied_state() const {
   const auto& state = impl_->state;
   return {state.applied, state.clock_ms, impl_->membership, state.membership_id};
@@ -83,7 +106,9 @@ Reply RedisMachine::Impl::apply_command(const Entry& entry, const Decoded<Client
     damaged_entry(entry, "a command without a name");
   const auto name = command.args[0].view();
   const auto* handler = find_handler(name);
-  // The door refuses both of these. That they are in the log means that it was written by another version.
+  if (handler == nullptr && membership.feature_level >= kFeatureLevel3)
+    unknown_in_log(entry, command);
+  // At the base level an embedding application could propose one, and every version answers it alike.
   if (handler == nullptr)
     return Reply::error(unknown_command_error(command));
   if (!arity_fits(*handler, command.args.size()))
@@ -120,6 +145,11 @@ Reply RedisMachine::Impl::apply_entry(const Entry& entry, const Decoded<ClientRe
       state.membership_id = entry.id;
       break;
     }
+    case EntryKind::clock_step:
+      // An expired key that is still stored would come back to life. The leader waits until none is left.
+      if (const auto first = overlay->first_deadline(); first == 0 || first > state.clock_ms)
+        state.clock_ms = entry.stamp_ms;
+      break;
     case EntryKind::digest:
       break;
     default:

@@ -67,6 +67,7 @@ class RedisMachine final : public StateMachine {
                                                     const Membership& initial);
   ~RedisMachine() override;
 
+  MachineTraits traits() const override;
   AppliedState applied_state() const override;
   /// Requires entries right after applied_state().applied (asserted). An undecodable payload is corruption.
   Result<ApplyResult> apply(const std::vector<Entry>& entries) override;

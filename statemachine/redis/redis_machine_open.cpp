@@ -32,9 +32,9 @@ void check_format(std::string_view row, const std::string& dir) {
   const auto version = decode_format(row);
   if (!version)
     refuse(StorageKind::mismatch, dir + " is not a data directory of kiwi");
-  if (*version != kFormatVersion)
+  if (*version == 0 || *version > kFormatVersion)
     refuse(StorageKind::mismatch, dir + " has data format " + std::to_string(*version) +
-                                      "; this program knows only " + std::to_string(kFormatVersion));
+                                      "; this program knows only up to " + std::to_string(kFormatVersion));
 }
 
 }  // namespace
@@ -54,7 +54,7 @@ void RedisMachine::Impl::load(const Membership& initial) {
     membership = initial;
     membership_changed = true;
     rocksdb::WriteBatch batch;
-    batch.Put(rocksdb::Slice(kFormatRow), encode_format());
+    batch.Put(rocksdb::Slice(kFormatRow), encode_format(format_at(initial.feature_level)));
     database->write(batch, Index(0));
     commit();
     if (auto flushed = database->flush(); !flushed)

@@ -53,8 +53,10 @@ void RedisMachine::Impl::begin_write_back() {
   WriteBack::Content content;
   if (!KIWI_MUTANT(applied_index_apart) || write_backs % 2 == 0)
     content.state_row = data_format::encode_state(state);
-  if (membership_changed)
+  if (membership_changed) {
     content.membership_row = encode_membership(membership);
+    content.format_row = data_format::encode_format(data_format::format_at(membership.feature_level));
+  }
   content.applied = state.applied.index;
   content.least_table_bytes = least_table_bytes;
   content.changes = overlay->end_generation(write_back ? write_back->keys() : nullptr, 2 * most_unwritten);

@@ -1,6 +1,6 @@
 """A cluster of each release is upgraded node by node while 8 clients write and read. Old and new nodes each lead a
 mixed cluster and send each other snapshots. No acknowledged write is lost, no outcome is unknown, and the digests of
-all nodes agree at every step.
+all nodes agree at every step. The feature level rises after the last node, and then the release refuses the data.
 
 The first run builds the release (scripts/build_release.sh), which needs the git history.
 
@@ -60,7 +60,19 @@ def upgrade(old, seed):
             for leader, node, program in ((third, first, kiwi_node()), (first, second, old),
                                           (third, second, kiwi_node()), (second, third, kiwi_node())):
                 lead(cluster, leader)
+                if leader.program != old:
+                    expect_equal(leader.info()["raft_feature_level"], "2", "the level of a mixed cluster")
                 restart_by_snapshot(cluster, node, program, load)
+            newest = first.info()["raft_supported_feature_level"]
+            eventually(10.0, "activation",
+                       lambda: {node.info()["raft_feature_level"] for node in cluster.nodes} == {newest})
+            expect_equal(first.stop(), 0, "exit code")
+            first.program = old
+            expect_equal(first.start().process.wait(), 3, "exit code of the release on activated data")
+            expect_equal([name for name in os.listdir(first.dir) if "damaged" in name], [], "quarantined")
+            first.program = kiwi_node()
+            first.start().wait_port()
+            writes_go_on(load)
         expect_equal(load.unknowns(), [], "operations of unknown outcome")
         with cluster.wait_leader().connect(60.0) as connection:
             expect_equal(load.problems(connection)[:3], [], "problems")

@@ -1,5 +1,7 @@
 #include "statemachine/commands/keys/object.hpp"
 
+#include <algorithm>
+
 #include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
@@ -55,7 +57,8 @@ Reply object(ReadContext& context, const RedisCommand& command) {
   if (sub == "refcount")
     return Reply::of(1);
   if (sub == "idletime")
-    return Reply::of(static_cast<std::int64_t>((context.now_ms - record->meta.written_ms) / 1000));
+    return Reply::of(static_cast<std::int64_t>(
+        (context.now_ms - std::min(context.now_ms, record->meta.written_ms)) / 1000));
   return Reply::error(
       "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when "
       "switching "

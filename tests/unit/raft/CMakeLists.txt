@@ -6,6 +6,7 @@ kiwi_settings(raft_test_kit)
 # throwing_assert.cpp stands in each program itself: taken from a library it might come too late for the linker.
 kiwi_test(raft_core_test
   SOURCES
+    activation_test.cpp
     apply_test.cpp
     durability_test.cpp
     election_test.cpp

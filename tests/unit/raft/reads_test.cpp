@@ -378,10 +378,12 @@ TEST(Reads, AfterAReadTheLeadersTimeIsNeverBeforeTheReads) {
   ASSERT_TRUE(n.core.read(8, Index(0)));
   n.step(3, heartbeat(2));
   n.sync();
-  n.step(3, append(2, at(1, 1), {entry(2, 2)}));
+  auto replacing = entry(2, 2);
+  replacing.stamp_ms = 1'000'100;
+  n.step(3, append(2, at(1, 1), {replacing}));
   n.sync();
   n.win(2);
-  EXPECT_EQ(n.core.agreed_time_ms(), 1'000'500u) << "the last stamp, though its entry is gone";
+  EXPECT_EQ(n.core.agreed_time_ms(), 1'000'100u) << "the time of a truncated entry may be a day ahead";
 }
 
 TEST(Reads, TheirNumberIsBounded) {

@@ -7,6 +7,7 @@ kiwi_test(statemachine_test
     commands/keys/keys_test.cpp
     machine_fixture.cpp
     engine/new_table_test.cpp
+    redis/feature_level_test.cpp
     redis/open_test.cpp
     engine/own_copy_test.cpp
     redis/prompt_test.cpp

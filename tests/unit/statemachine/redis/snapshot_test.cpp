@@ -66,7 +66,7 @@ TEST_F(Snapshots, ASnapshotNamesItsStateAndEveryFile) {
   EXPECT_EQ(manifest.meta.last_log_id, state.applied);
   EXPECT_EQ(manifest.meta.timestamp_ms, state.stamp_ms);
   EXPECT_EQ(manifest.meta.membership, three_nodes());
-  EXPECT_EQ(manifest.format, data_format::kFormatVersion);
+  EXPECT_EQ(manifest.format, 1u);
   EXPECT_TRUE(manifest.meta.snapshot_id.starts_with("1-1000-")) << manifest.meta.snapshot_id;
   std::set<std::string> names;
   for (const auto& file : fs::directory_iterator(from.built() + "/" + manifest.meta.snapshot_id))

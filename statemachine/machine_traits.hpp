@@ -1,0 +1,21 @@
+#pragma once
+
+#include <optional>
+
+#include "messages/bytes.hpp"
+#include "messages/reply.hpp"
+
+namespace kiwi {
+
+/// What a state machine asks of the leader that writes its log. The same on every member.
+struct MachineTraits {
+  /// It takes EntryKind::clock_step. Otherwise the timestamps of its entries never decrease.
+  bool steps_clock_back = false;
+  /// Each entry removes only a few expired keys. While ApplyResult::next_deadline_ms is not later than the
+  /// applied timestamp, the leader proposes clock entries in bulk.
+  bool expires_in_slices = false;
+  /// The reply to a proposal that must not reach the log, or nothing. Called on any thread. May be null.
+  std::optional<Reply> (*reject)(const Bytes& payload) = nullptr;
+};
+
+}  // namespace kiwi
