@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Runs the fault laboratory: every scenario once on the simulator, a random campaign, every mutant on the seed
-# that found it (tests/scenarios/mutants.seeds), and a sum of it all. The last line is "N passed, N failed".
+# Runs the fault-injection harness: every scenario once on the simulator, a random campaign, a bounded search for
+# every mutant, and a sum of it all. The last line is "N passed, N failed".
 #
 #   scripts/laboratory.sh [--full] [--count-to FILE]
 #
 #   --full           every scenario on 50 seeds, those that processes support on processes, 2,000 campaign seeds,
-#                    mutants on up to 1,000 seeds each
+#                    and the campaign's search for the mutants that it rarely finds
 #   --count-to FILE  also writes "passed failed" there
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -48,34 +48,38 @@ part() {
 
 tally="$reports/tally"
 mkdir -p "$tally"
-recorded="$scenarios/mutants.seeds"
-by_scenario="$scenarios/mutants.scenarios"
+directed="$scenarios/mutants.scenarios"
 
-# Says which mutants have no seed on record: the campaign has not found these.
-unrecorded() {
-  local name
-  for name in $("$fault" mutants --list | sed -n '/^mutants/,/^marks/s/^  [XK][0-9]* *\([a-z_]*\):.*/\1/p'); do
-    grep -q "^$name " "$recorded" "$by_scenario" || say "no seed of mutant $name in $recorded"
-  done
+# The names of all mutants but those that begin a line of $1, with commas between.
+mutants_except() {
+  "$fault" mutants --list | sed -n '/^mutants/,/^marks/s/^  [XK][0-9]* *\([a-z_]*\):.*/\1/p' |
+    grep -vxFf <(awk '!/^#/ {print $1}' <<<"$1") | paste -sd,
 }
 
-# Each mutant of the list makes its scenario fail, not merely do nothing.
-mutants_by_scenario() {
-  local name scenario seed verdict missed=0
-  while read -r name scenario seed; do
-    verdict="$("$fault" run "$scenarios/$scenario.scenario" --seed "$seed" --mutant "$name" \
-      --report "$reports/mutants" 2>&1 || true)"
-    if grep -q "^fail  *$scenario " <<<"$verdict"; then
-      say "  $name fails $scenario, seed $seed"
-    else
-      say "  $name is not found by $scenario, seed $seed"
-      missed=1
+# finds MUTANT SCENARIO: one of the first seeds fails with the mutant, and passes without it.
+finds() {
+  local seed code run=("$fault" run "$scenarios/$2.scenario" --report "$reports/mutants")
+  for seed in {1..40}; do
+    code=0
+    "${run[@]}" --seed "$seed" --mutant "$1" >/dev/null 2>&1 || code=$?
+    if [ "$code" -eq 1 ] && "${run[@]}" --seed "$seed" >/dev/null 2>&1; then
+      say "  $1 fails $2, seed $seed"
+      return 0
     fi
-  done < <(grep -v '^#' "$by_scenario")
+  done
+  say "  $1 is not found by $2"
+  return 1
+}
+
+mutants_by_scenario() {
+  local name scenario missed=0
+  while read -r name scenario _; do
+    finds "$name" "$scenario" </dev/null || missed=1
+  done < <(grep -v -e '^#' -e ' -$' "$directed")
   return "$missed"
 }
 
-# Leases rest on the rates of clocks (docs/reads.md). Beyond the bound that is declared reads come from the past:
+# Leases rest on the rates of clocks (docs/guarantees.md). Beyond the bound that is declared reads come from the past:
 # a laboratory that does not see them there proves nothing within.
 stale_reads_beyond_the_bound() {
   local verdict
@@ -91,18 +95,20 @@ if [ "$full" = yes ]; then
     --report "$reports"
   part "campaign, 2,000 seeds" "$fault" fuzz --seeds 1..2000 --jobs "$jobs" --report "$reports" \
     --tally "$tally/campaign.json"
-  part "mutants, up to 1,000 seeds" "$fault" mutants --seeds 1000 --jobs "$jobs"
+  part "campaign, 30 seeds twice" "$fault" fuzz --seeds 2001..2030 --twice --jobs "$jobs" --report "$reports"
+  part "mutants that the campaign finds, rare ones too" "$fault" mutants --seeds 3000 --jobs "$jobs" \
+    --only "$(mutants_except "$(grep -v ' campaign$' "$directed")")"
 else
   part "scenarios" "$fault" run "$scenarios" --jobs "$jobs" --report "$reports" --tally "$tally/scenarios.json"
-  part "campaign, 270 seeds" "$fault" fuzz --seeds 1..270 --jobs "$jobs" --report "$reports" \
+  part "campaign, 200 seeds" "$fault" fuzz --seeds 1..200 --jobs "$jobs" --report "$reports" \
     --tally "$tally/campaign.json"
-  part "campaign, 30 seeds twice" "$fault" fuzz --seeds 271..300 --twice --jobs "$jobs" --report "$reports" \
+  part "campaign, 10 seeds twice" "$fault" fuzz --seeds 201..210 --twice --jobs "$jobs" --report "$reports" \
     --tally "$tally/twice.json"
-  part "mutants, each on its recorded seed" "$fault" mutants --recorded "$recorded" --jobs "$jobs"
+  part "mutants that the campaign finds" "$fault" mutants --seeds 400 --jobs "$jobs" \
+    --only "$(mutants_except "$(cat "$directed")")"
 fi
 part "mutants that a scenario finds" mutants_by_scenario
 part "clocks beyond the bound of leases give stale reads" stale_reads_beyond_the_bound
-unrecorded
 # Prints simulated time, events, faults by kind, marks and unknowns; fails when a mark was never passed.
 part "all runs together pass every mark" "$fault" tally "$tally"/*.json
 

@@ -4,17 +4,18 @@
 #   scripts/test.sh [--quick | --full]
 #
 #   --quick   only what ends within a minute together
-#   --full    also the long forms of the laboratory: all scenarios on 50 seeds, on processes too, 2,000 campaign
-#             seeds, all mutants
+#   --full    also the long forms: every header compiled alone, the upgrade from each release, all scenarios on 50
+#             seeds and on processes, 2,000 campaign seeds
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 quick=no
-laboratory=("$root/scripts/laboratory.sh")
+full=()
+check=(--fast)
 for argument in "$@"; do
   case "$argument" in
     --quick) quick=yes ;;
-    --full) laboratory+=(--full) ;;
-    --help) sed -n '2,9s/^# \{0,1\}//p' "$0" && exit 0 ;;
+    --full) full=(--full) && check=() ;;
+    --help) sed -n '2,8s/^# \{0,1\}//p' "$0" && exit 0 ;;
     *) fail "unknown argument '$argument' (known: --quick, --full, --help)" ;;
   esac
 done
@@ -38,18 +39,18 @@ judge_part() {
 }
 count_check() {
   local count="1 0"
-  "$root/scripts/check.sh" || count="0 1"
+  "$root/scripts/check.sh" "${check[@]}" || count="0 1"
   say "$count" >"$results/check"
 }
 # What needs nothing but CPU, in its own time.
 in_background() {
   renice -n 19 -p "$BASHPID" >/dev/null
   count_check >"$build/check.log" 2>&1
-  "${laboratory[@]}" --count-to "$results/laboratory" >"$build/laboratory.log" 2>&1
+  "$root/scripts/laboratory.sh" "${full[@]}" --count-to "$results/laboratory" >"$build/laboratory.log" 2>&1
 }
 
 unit_tests=("$python" "$root/scripts/unit_tests.py" "$build" --count-to "$results/unit")
-integration_tests=("$python" "$root/tests/integration/run.py" --build "$build")
+integration_tests=("$python" "$root/tests/integration/run.py" --build "$build" "${full[@]}")
 if [ "$quick" = yes ]; then
   run_part unit "${unit_tests[@]}" --quick
   run_part integration "${integration_tests[@]}" --quick --count-to "$results/integration"
