@@ -194,10 +194,9 @@ Result<OpenedReplica> open_replica(const OpenOptions& o) {
   r.applied = applied.applied;
   r.marks = recovered.marks;
   r.entry_bytes = recovered.entry_bytes;
-  // Not the later of the two: the log may hold a clock step that the applied state has not reached.
-  r.last_stamp_ms =
-      applied.applied.index >= recovered.last.index ? applied.stamp_ms : recovered.last_stamp_ms;
-  if (KIWI_MUTANT(clock_step_forgotten))
+  r.last_stamp_ms = recovered.last_stamp_ms;
+  // Otherwise the log may hold a clock step that the applied state has not reached.
+  if (applied.applied.index >= recovered.last.index || KIWI_MUTANT(clock_step_forgotten))
     r.last_stamp_ms = std::max(r.last_stamp_ms, applied.stamp_ms);
   // The newer of two: a data database that was put back from an older copy knows less than the log's base.
   const bool base_is_newer =
