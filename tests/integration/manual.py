@@ -76,10 +76,13 @@ def as_dict(pairs):
 def command_tables():
     with Cluster(1) as cluster:
         commands = as_dict(cluster.nodes[0].call("COMMAND", "DOCS"))
+        arity = {info[0].decode(): info[1] for info in cluster.nodes[0].call("COMMAND")}
     rows = {group: [] for group in GROUPS}
     for name, docs in sorted(commands.items()):
         docs = as_dict(docs)
-        parts = {part: as_dict(more) for part, more in as_dict(docs.get("subcommands", [])).items()} or {name: docs}
+        parts = {part: as_dict(more) for part, more in as_dict(docs.get("subcommands", [])).items()}
+        if not parts or arity[name] == -1:
+            parts[name] = docs
         rows[docs["group"].decode()] += [f"| `{part.replace('|', ' ').upper()}` | {about['summary'].decode()} |\n"
                                          for part, about in sorted(parts.items()) if not part.endswith("|help")]
     return "".join(f"\n## {GROUPS[group]}\n\n| Command | Summary |\n|---|---|\n{''.join(lines)}"

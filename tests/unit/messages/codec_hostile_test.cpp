@@ -217,7 +217,7 @@ TEST(CodecHostile, EncodingWhatCannotBeDecodedIsABug) {
 TEST(CodecHostile, UnknownEnumsBooleansAndMessageNumbersAreErrors) {
   Entry entry = sample_entry();
   std::string content = without_checksum(encode_entry(entry));
-  content[1] = 5;
+  content[1] = static_cast<char>(EntryKind::clock_step) + 1;
   EXPECT_EQ(decode_entry(Bytes(with_checksum(content))).error().what, "unknown kind of entry");
 
   std::string body = encode_frame(PeerMessage(VoteResponse{Term(1), false, true})).substr(kFrameHeaderBytes);

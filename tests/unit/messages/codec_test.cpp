@@ -142,8 +142,8 @@ TEST(CodecRoundTrip, Records) {
 }
 
 TEST(CodecRoundTrip, EntriesOfEveryKind) {
-  for (const auto kind :
-       {EntryKind::blank, EntryKind::command, EntryKind::membership, EntryKind::tick, EntryKind::digest}) {
+  for (const auto kind : {EntryKind::blank, EntryKind::command, EntryKind::membership, EntryKind::tick,
+                          EntryKind::digest, EntryKind::clock_step}) {
     Entry entry = sample_entry();
     entry.kind = kind;
     if (kind == EntryKind::blank)

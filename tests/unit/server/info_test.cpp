@@ -69,8 +69,10 @@ struct FullServer : Server {
     status.log_memory_bytes = 1310;
     status.pending_proposals = 1311;
     status.agreed_time_ms = 1312;
-    status.counters = {1401, 1402, 1403, 1404, 1405, 1406, 1407, 1408, 1409, 1410, 1411,
-                       1414, 1415, 1412, 1413, 1416, 1417, 1418, 1419, 1420, 1421};
+    status.counters = {1401, 1402, 1403, 1404, 1405, 1406, 1407, 1408, 1409, 1410, 1411, 1414,
+                       1415, 1412, 1413, 1416, 1417, 1418, 1419, 1420, 1421, 1422, 1423};
+    status.feature_level = 7;
+    status.followers[1].formats = kBaseFeatureLevel;
     status.change.configuration = Index(1901);
     status.change.committed = true;
     status.change.phase = raft::ChangeStatus::Phase::catching_up;
@@ -235,6 +237,11 @@ TEST(Info, EveryFigureIsInItsPlace) {
       {"raft_elections_won", "1402"},
       {"raft_pre_votes_started", "1403"},
       {"raft_early_pre_votes", "1421"},
+      {"raft_clock_steps", "1422"},
+      {"raft_last_clock_step_ms", "1423"},
+      {"raft_feature_level", "7"},
+      {"raft_supported_feature_level", std::to_string(kNewestFeatureLevel)},
+      {"raft_outdated_nodes", "3"},
       {"raft_votes_granted", "1404"},
       {"raft_step_downs", "1405"},
       {"raft_check_quorum_failures", "1406"},
