@@ -4,8 +4,14 @@
 
 namespace kiwi::test {
 
-Folder::Folder() {
-  auto pattern = (std::filesystem::temp_directory_path() / "kiwi-machine-XXXXXX").string();
+Folder Folder::in_memory() {
+  std::error_code missing;
+  const auto room = std::filesystem::space("/dev/shm", missing).available;
+  return !missing && room > (1u << 30) ? Folder("/dev/shm") : Folder();
+}
+
+Folder::Folder(const std::filesystem::path& parent) {
+  auto pattern = (parent / "kiwi-machine-XXXXXX").string();
   EXPECT_NE(mkdtemp(pattern.data()), nullptr);
   path_ = pattern;
 }

@@ -19,7 +19,11 @@ namespace kiwi::test {
 /// A new empty folder, gone at the end.
 class Folder {
  public:
-  Folder();
+  explicit Folder(const std::filesystem::path& parent);
+  Folder() : Folder(std::filesystem::temp_directory_path()) {}
+  /// In RAM where there is room: for tests that would spend most of their time in syncs that they do not
+  /// need.
+  static Folder in_memory();
   ~Folder();
   Folder(const Folder&) = delete;
   Folder& operator=(const Folder&) = delete;

@@ -78,7 +78,7 @@ struct Seen {
 /// Applies the entries in batches, asks after each, and now and then walks over all keys or flushes.
 Seen live_through(const std::vector<Entry>& entries, std::uint64_t unwritten_bytes,
                   std::uint64_t record_cache_bytes, Aside* aside) {
-  Folder folder;
+  const auto folder = Folder::in_memory();
   Machine machine(folder.path("data"), record_cache_bytes, three_nodes(), unwritten_bytes);
   std::mt19937_64 random(7);
   Seen seen;
@@ -234,7 +234,7 @@ TEST(WriteBack, AScrubKnowsWhatALargeGenerationWasWrittenAs) {
 
 /// The state after the first `count` entries, and nothing else.
 std::string digest_after(const std::vector<Entry>& entries, std::uint64_t count) {
-  Folder folder;
+  const auto folder = Folder::in_memory();
   Machine machine(folder.path("data"));
   for (std::uint64_t i = 0; i < count; ++i) EXPECT_TRUE(machine->apply({entries[i]}).has_value());
   const auto digest = machine->digest_now();
@@ -251,7 +251,7 @@ TEST(WriteBack, ACrashWhileNewerChangesAreGatheredComesBackToAWholeState) {
       if (entry.kind == EntryKind::command && entry.id.index.value % 3 == 0)
         entry.payload = encode_request({command_of(
             {"SET", "large" + std::to_string(entry.id.index.value % 40), std::string(900, 'v')})});
-    Folder folder;
+    const auto folder = Folder::in_memory();
     Machine machine(folder.path("data"), 16u << 10, three_nodes(), 5000, 64 << 10);
     std::mt19937_64 random(seed);
     std::uint64_t at = 0;
@@ -319,7 +319,7 @@ TEST(WriteBack, ToAskAgainForAFlushThatIsJustOverBeginsNoOther) {
 }
 
 TEST(WriteBack, FiguresCanBeAskedForWhileASnapshotIsBuilt) {
-  Folder folder;
+  const auto folder = Folder::in_memory();
   Machine machine(folder.path("data"), 256u << 10, three_nodes(), 2000);
   auto builder = machine->get_snapshot_builder();
   ASSERT_TRUE(builder.has_value());
@@ -341,7 +341,7 @@ TEST(WriteBack, FiguresCanBeAskedForWhileASnapshotIsBuilt) {
 }
 
 TEST(WriteBack, ASnapshotHoldsWhatWasAppliedBeforeItWasAskedFor) {
-  Folder folder;
+  const auto folder = Folder::in_memory();
   Machine machine(folder.path("data"));
   auto builder = machine->get_snapshot_builder();
   ASSERT_TRUE(builder.has_value());

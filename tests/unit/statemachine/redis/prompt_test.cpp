@@ -317,7 +317,7 @@ struct Seen {
 
 Seen live_through(const std::vector<Entry>& entries, std::uint64_t unwritten_bytes, bool prompt,
                   std::size_t& at_once) {
-  Folder folder;
+  const auto folder = Folder::in_memory();
   Machine machine(folder.path("data"), 16u << 10, three_nodes(), unwritten_bytes);
   std::mt19937_64 random(11);
   Seen seen;

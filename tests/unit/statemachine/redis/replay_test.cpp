@@ -80,7 +80,7 @@ TEST(Replay, CrashesAtAnyPointAndReplayGiveTheSameState) {
     const auto entries = random_history(seed, kEntries);
     const auto undisturbed = run(entries, 50, seed);
 
-    Folder folder;
+    const auto folder = Folder::in_memory();
     Machine machine(folder.path("data"));
     std::mt19937_64 random(seed);
     Outcome outcome;
@@ -108,7 +108,7 @@ TEST(Replay, CrashesAtAnyPointAndReplayGiveTheSameState) {
 
 TEST(Replay, CountersFitTheRows) {
   const auto entries = random_history(9, kEntries);
-  Folder folder;
+  const auto folder = Folder::in_memory();
   Machine machine(folder.path("data"));
   std::mt19937_64 random(9);
   Outcome outcome;
