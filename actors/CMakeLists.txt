@@ -4,12 +4,15 @@ kiwi_library(actors
     clients/admission.cpp
     clients/client_requests.cpp
     clients/client_socket.cpp
+    clients/request_backlog.cpp
     runtime/io_turn.cpp
     peers/join_client.cpp
     peers/join_dialogue.cpp
     log_store/log_group.cpp
     log_store/log_store_actor.cpp
+    net/listener.cpp
     net/poll_set.cpp
+    raft_core/raft_address.cpp
     raft_core/raft_admin.cpp
     raft_core/raft_links.cpp
     raft_core/raft_room.cpp

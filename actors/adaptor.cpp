@@ -74,6 +74,7 @@ struct Adaptor::CallKind {
         line<LogRead, LogEntries>(StorageVerb::read),
         line<DiskSpaceRequest, DiskSpace>(StorageVerb::read),
         line<LogStatsRequest, LogStoreFigures>(StorageVerb::read),
+        line<RecordAddress, NodeAddress>(StorageVerb::write),
         line<AdoptCluster, ClusterId>(StorageVerb::write),
         line<StatsRequest, StateStats>(StorageVerb::read),
         line<DigestRequest, DigestAnswer>(StorageVerb::read),

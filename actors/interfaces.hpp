@@ -48,6 +48,13 @@ struct AdoptCluster {
   auto fields() { return std::tie(cluster, initial); }
 };
 
+/// The node listens here from now on; answered when that is durable.
+struct RecordAddress {
+  static constexpr const char* name = "RecordAddress";
+  NodeAddress address;
+  auto fields() { return std::tie(address); }
+};
+
 // --- log store: owns the log; its own thread. Failures are caf::error of category StorageError,
 // see actors/storage_errors.hpp.
 using LogStoreActor = caf::typed_actor<
@@ -59,6 +66,8 @@ using LogStoreActor = caf::typed_actor<
     caf::replies_to<LogStatsRequest>::with<LogStoreFigures>,
     // How much room its disk has.
     caf::replies_to<DiskSpaceRequest>::with<DiskSpace>,
+    // The first start after RAFT.NODE ADDRESS.
+    caf::replies_to<RecordAddress>::with<NodeAddress>,
     // RAFT.CLUSTER INIT.
     caf::replies_to<AdoptCluster>::with<ClusterId>>;
 

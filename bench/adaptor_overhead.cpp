@@ -144,6 +144,7 @@ LogStoreActor::behavior_type no_op_store() {
       [](const LogRead&) -> caf::result<LogEntries> { return caf::sec::unexpected_message; },
       [](const LogStatsRequest&) { return LogStoreFigures{}; },
       [](const DiskSpaceRequest&) { return DiskSpace{}; },
+      [](const RecordAddress& m) { return m.address; },
       [](const AdoptCluster& m) { return m.cluster; },
   };
 }

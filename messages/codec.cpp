@@ -68,7 +68,7 @@ void serialize(Archive& archive, Membership& m) {
   if (archive.version() >= kWideMembershipVersion)
     archive(m.joining, m.replaced, m.removed);
   if (archive.version() >= kFeatureLevelVersion)
-    archive(m.feature_level, m.activation, m.kept_number);
+    archive(m.feature_level, m.activation, m.kept_number, m.moved);
 }
 
 // --- Whole values

@@ -11,15 +11,16 @@ bool ascending(const std::vector<NodeId>& ids) {
 bool well_formed(const Membership& m) {
   const auto by_id = [](const Member& a, const Member& b) { return !(a.id < b.id); };
   if (!ascending(m.voters) || !ascending(m.outgoing_voters) || !ascending(m.learners) ||
-      !ascending(m.removed) || m.voters.empty() ||
+      !ascending(m.removed) || !ascending(m.moved) || m.voters.empty() ||
       std::adjacent_find(m.members.begin(), m.members.end(), by_id) != m.members.end())
     return false;
-  if (m.feature_level < kBaseFeatureLevel)
+  if (m.feature_level < (m.moved.empty() ? kBaseFeatureLevel : kFeatureLevel3))
     return false;
   const auto known = [&](NodeId id) { return id.value != 0 && m.contains(id); };
   if (!std::all_of(m.voters.begin(), m.voters.end(), known) ||
       !std::all_of(m.outgoing_voters.begin(), m.outgoing_voters.end(), known) ||
-      !std::all_of(m.learners.begin(), m.learners.end(), known))
+      !std::all_of(m.learners.begin(), m.learners.end(), known) ||
+      !std::all_of(m.moved.begin(), m.moved.end(), known))
     return false;
   for (const Member& x : m.members)
     if (m.is_voter(x.id) == m.is_learner(x.id) || m.was_removed(x.id))

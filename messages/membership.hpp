@@ -54,15 +54,19 @@ struct Membership {
   /// An activation entry changes no member, so it keeps the configuration number from before it.
   bool activation = false;
   Index kept_number;
+  /// Members whose address was changed. Such a node listens where its Member says. Any other listens where
+  /// its data directory says, which may differ: it may have been added under the address of a proxy.
+  std::vector<NodeId> moved;
   auto fields() {
     return std::tie(voters, outgoing_voters, learners, members, joining, replaced, removed, feature_level,
-                    activation, kept_number);
+                    activation, kept_number, moved);
   }
   friend bool operator==(const Membership&, const Membership&) = default;
 
   bool joint() const { return !outgoing_voters.empty(); }
   bool is_learner(NodeId id) const { return std::binary_search(learners.begin(), learners.end(), id); }
   bool was_removed(NodeId id) const { return std::binary_search(removed.begin(), removed.end(), id); }
+  bool has_moved(NodeId id) const { return std::binary_search(moved.begin(), moved.end(), id); }
   bool is_voter(NodeId id) const {
     return std::binary_search(voters.begin(), voters.end(), id) ||
            std::binary_search(outgoing_voters.begin(), outgoing_voters.end(), id);

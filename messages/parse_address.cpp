@@ -1,5 +1,6 @@
 #include "messages/parse_address.hpp"
 
+#include <algorithm>
 #include <charconv>
 
 namespace kiwi {
@@ -11,13 +12,21 @@ bool read_port(std::string_view text, std::uint16_t& out) {
   return error == std::errc{} && end == text.data() + text.size() && out != 0;
 }
 
-/// Takes the brackets off an IPv6 address. False: it needs them and has none.
+/// By its shape only: the resolver judges the rest.
+bool is_ipv6(std::string_view host) {
+  host = host.substr(0, host.find('%'));  // the zone
+  const auto colons_in_full = host.find('.') == std::string_view::npos ? 7 : 6;
+  return host.find_first_not_of("0123456789abcdefABCDEF:.") == std::string_view::npos &&
+         (host.find("::") != std::string_view::npos || std::ranges::count(host, ':') == colons_in_full);
+}
+
+/// Takes the brackets off an IPv6 address. False: it has colons and is none, as when the port was left out.
 bool read_host(std::string& host) {
   if (host.size() > 2 && host.front() == '[' && host.back() == ']') {
     host = host.substr(1, host.size() - 2);
     return true;
   }
-  return host.find(':') == std::string::npos;
+  return host.find(':') == std::string::npos || is_ipv6(host);
 }
 
 }  // namespace
@@ -35,7 +44,7 @@ tl::expected<NodeAddress, std::string> parse_address(const std::string& text) {
   NodeAddress a;
   a.host = text.substr(0, colon);
   if (!read_host(a.host))
-    return bad("an IPv6 address goes in brackets");
+    return bad("an IPv6 address goes in brackets, before the port");
   if (!read_port(std::string_view(text).substr(colon + 1, at - colon - 1), a.redis_port))
     return bad("REDISPORT must be 1 to 65535");
   if (!read_port(std::string_view(text).substr(at + 1), a.raft_port))
@@ -55,7 +64,7 @@ tl::expected<HostPort, std::string> parse_host_port(const std::string& text) {
   HostPort target;
   target.host = text.substr(0, colon);
   if (!read_host(target.host))
-    return bad("an IPv6 address goes in brackets");
+    return bad("an IPv6 address goes in brackets, before the port");
   if (!read_port(std::string_view(text).substr(colon + 1), target.port))
     return bad("PORT must be 1 to 65535");
   return target;
@@ -64,6 +73,10 @@ tl::expected<HostPort, std::string> parse_host_port(const std::string& text) {
 std::string to_string(const HostPort& target) {
   const bool v6 = target.host.find(':') != std::string::npos;
   return (v6 ? "[" + target.host + "]" : target.host) + ":" + std::to_string(target.port);
+}
+
+bool is_wildcard(const std::string& host) {
+  return !host.empty() && host.find_first_not_of("0.:") == std::string::npos;
 }
 
 }  // namespace kiwi

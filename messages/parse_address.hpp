@@ -9,8 +9,8 @@
 
 namespace kiwi {
 
-/// HOST:REDISPORT@RAFTPORT. The host is a name, an IPv4 address, or an IPv6 address in brackets. An error
-/// says what is wrong.
+/// HOST:REDISPORT@RAFTPORT. The host is a name, an IPv4 address, or an IPv6 address: in brackets, or bare as
+/// Redis Cluster and to_string(NodeAddress) print it. An error says what is wrong.
 tl::expected<NodeAddress, std::string> parse_address(const std::string& text);
 
 /// HOST:PORT, and where a cluster answers there.
@@ -23,5 +23,8 @@ struct HostPort {
 };
 tl::expected<HostPort, std::string> parse_host_port(const std::string& text);
 std::string to_string(const HostPort& target);
+
+/// "0.0.0.0" or "::", in any spelling: good to listen on, but it names no host.
+bool is_wildcard(const std::string& host);
 
 }  // namespace kiwi

@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 #include <map>
 #include <set>
 
@@ -74,6 +75,18 @@ void define_clients(CLI::App& app, NodeOptions& o) {
            "the wait of single commands beside deep pipelines",
            16u << 20)
       ->default_str("8MiB");
+  add_size(app, "--client-query-buffer-limit", o.client_query_buffer_bytes, 64u << 10,
+           "Requests of one client that are read ahead while its replies wait; a client that fills this and "
+           "takes no replies is closed")
+      ->default_str("256MiB");
+  add_size(app, "--total-query-buffer-limit", o.total_query_buffer_bytes, 64u << 10,
+           "The same for all clients together")
+      ->default_str("1GiB");
+  add_number(app, "--timeout", "SECONDS", o.idle_timeout_s, 0u, 2'147'483'647u,
+             "A client that is idle for longer is closed; 0 turns this off");
+  add_number(
+      app, "--tcp-keepalive", "SECONDS", o.tcp_keepalive_s, 0u, 32'767u,
+      "A silent client's host is probed after this long, and dropped after twice this; 0 turns this off");
   add_number(app, "--request-timeout-ms", "MS", o.request_timeout_ms, 100u, 600'000u,
              "A command that waits longer to be admitted is rejected; one that waits longer for the cluster "
              "gets -TIMEOUT, and its outcome is unknown");
@@ -300,7 +313,9 @@ tl::expected<NodeOptions, Usage> parse_options(const std::vector<std::string>& a
     if (own == o.initial_cluster.end())
       return tl::unexpected(
           usage_error("--initial-cluster does not list this node, --id " + to_string(o.id)));
-    if (o.address && own->address != *o.address)
+    // A node that has a log may have moved since.
+    std::error_code unreadable;
+    if (o.address && own->address != *o.address && !std::filesystem::exists(o.dir + "/log", unreadable))
       return tl::unexpected(usage_error("--initial-cluster says " + to_string(own->address) + " for node " +
                                         to_string(o.id) + ", --address says " + to_string(*o.address)));
   }

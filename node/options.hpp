@@ -26,6 +26,10 @@ struct NodeOptions {
   std::string log_level = "info";
   std::uint32_t max_clients = 10'000;
   std::uint64_t max_in_flight_bytes = 8u << 20;  // docs/guarantees.md
+  std::uint64_t client_query_buffer_bytes = 256u << 20;
+  std::uint64_t total_query_buffer_bytes = 1u << 30;
+  std::uint32_t idle_timeout_s = 0;  // 0: none
+  std::uint32_t tcp_keepalive_s = 300;
   std::uint32_t tick_ms = 50;
   std::uint32_t election_timeout_ms = 500;  // drawn from this to twice this
   std::uint32_t heartbeat_ms = 100;

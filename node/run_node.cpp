@@ -167,6 +167,8 @@ int exit_code_of(const caf::error& reason, std::string& text, caf::actor_system&
     return kExitCannotListen;
   if (reason.category() == caf::atom("storage")) {
     const auto error = storage_error_of(reason, StorageSubject::log, StorageVerb::read);
+    if (error.kind == StorageKind::mismatch && error.subject == StorageSubject::identity)
+      return kExitBadDataDirectory;
     return error.kind == StorageKind::corruption ? kExitBadDataDirectory : kExitStorageFailure;
   }
   return kExitBug;
@@ -201,6 +203,11 @@ int run_node(const NodeOptions& o, const NodeSeams& seams) {
   caf::actor_system system(config);
   NodeStart start;
   start.bind_address = o.bind.empty() ? opened->identity.address.host : o.bind;
+  if (is_wildcard(opened->identity.address.host))
+    log->warn(
+        "event=wildcard_address address={} help=\"nodes on other hosts cannot reach this address; give a "
+        "real one with RAFT.NODE ADDRESS, and the wildcard with --bind\"",
+        to_string(opened->identity.address));
   start.replica = replica_options(o, log);
   start.seed = random_number();
   if (seams.unix_clock_ms)
@@ -213,14 +220,20 @@ int run_node(const NodeOptions& o, const NodeSeams& seams) {
     seams.replica(start.replica);
   start.epoch = random_number();
   start.redis.admission.weight = o.max_in_flight_bytes;
+  start.redis.max_backlog_bytes = o.client_query_buffer_bytes;
+  start.redis.max_total_backlog_bytes = o.total_query_buffer_bytes;
+  start.redis.idle_timeout_s = o.idle_timeout_s;
+  start.redis.tcp_keepalive_s = o.tcp_keepalive_s;
   start.redis.max_clients = clients_that_fit(o.max_clients, *log);
   start.redis.environment = make_environment(o, opened->identity);
   start.redis.process = make_process_probe();
   start.redis.allocated_bytes = make_heap_probe();
   start.redis.stages = start.replica.stages;
   start.hands_over = true;
-  start.reopen = [o, env = seams.env]() -> Result<OpenedReplica> {
+  start.reopen = [o, env = seams.env, address = opened->identity.address]() -> Result<OpenedReplica> {
     auto again = open_options(o, env);
+    again.address = address;
+    again.reopening = true;
     again.least_free_bytes = std::max(o.disk_reserve_bytes / 2, kLeastFreeBytes);
     return open_replica(again);
   };

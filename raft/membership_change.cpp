@@ -31,6 +31,24 @@ std::string list_text(const std::vector<NodeId>& ids) {
   return text;
 }
 
+bool share_a_port(const NodeAddress& a, const NodeAddress& b) {
+  const auto used = [&](std::uint16_t port) { return port == b.redis_port || port == b.raft_port; };
+  return a.host == b.host && (used(a.redis_port) || used(a.raft_port));
+}
+
+tl::expected<Membership, ChangeRefusal> planned_move(const Membership& now, const Member& moved) {
+  if (!now.contains(moved.id))
+    return refuse(Kind::unknown_node, node_text(moved.id) + " is not a member");
+  // Version 0.1.0 cannot start at another address than that of its first start.
+  if (now.feature_level < kFeatureLevel3)
+    return refuse(Kind::not_known_to_all, "changing an address needs feature level 3; the cluster is at " +
+                                              std::to_string(now.feature_level));
+  for (const Member& other : now.members)
+    if (other.id != moved.id && share_a_port(other.address, moved.address))
+      return refuse(Kind::invalid, node_text(other.id) + " is at " + to_string(other.address));
+  return with_address(now, moved);
+}
+
 }  // namespace
 
 // --- What may be asked
@@ -89,6 +107,8 @@ tl::expected<Membership, ChangeRefusal> Core::planned(const MembershipChange& ch
   const NodeId node = change.node;
   if (!node)
     return refuse(Kind::invalid, "0 is no node id");
+  if (change.kind == Change::move)
+    return planned_move(now, {node, change.address});
   if (change.kind == Change::remove) {
     if (!now.contains(node))
       return refuse(Kind::unknown_node,

@@ -8,6 +8,7 @@
 //                 entry of the new membership alone. A learner that is there already is promoted like this.
 //   replace       as add_voter, but the joint entry takes `replaced` out as well
 //   remove        of a learner one entry; of a voter a joint entry at once, then the new membership alone
+//   move          one entry that gives a member another address; needs feature level 3
 //
 // One change at a time. Nothing is changed before the leader has committed in its own term and the newest
 // membership is committed. A joint entry is appended only when a majority of the new voters answers. A change
@@ -29,10 +30,10 @@
 namespace kiwi::raft {
 
 struct MembershipChange {
-  enum class Kind : std::uint8_t { add_learner, add_voter, remove, replace };
+  enum class Kind : std::uint8_t { add_learner, add_voter, remove, replace, move };
   Kind kind = Kind::add_voter;
   NodeId node;          // whom it is about; with replace the new one
-  NodeAddress address;  // of a new node; for a learner that is there the address it has, or none
+  NodeAddress address;  // of a new or moved node; for a learner that is there the address it has, or none
   NodeId replaced;      // replace: the voter that goes
   /// Refused unless the newest membership is that of this entry (0: the initial one).
   std::optional<Index> if_configuration;
@@ -61,7 +62,7 @@ struct ChangeRefusal {
     no_change,          // nothing to cancel; the target leads already
     cannot_cancel,      // the joint entry is in the log: it ends by itself
     no_target,          // no other voter answers
-    invalid,            // id 0, or a node that replaces itself
+    invalid,            // id 0, a node that replaces itself, or another member's address
   };
   Kind kind = Kind::invalid;
   std::string text;

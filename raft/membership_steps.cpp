@@ -18,6 +18,7 @@ void erase(std::vector<NodeId>& ids, NodeId id) { std::erase(ids, id); }
 
 void dismiss(Membership& m, NodeId id) {
   std::erase_if(m.members, [&](const Member& x) { return x.id == id; });
+  erase(m.moved, id);
   insert(m.removed, id);
 }
 
@@ -47,6 +48,14 @@ Membership without_learner(Membership m, NodeId learner) {
   KIWI_ASSERT(m.is_learner(learner) && m.joining != learner, "only a mere learner goes in one step");
   erase(m.learners, learner);
   dismiss(m, learner);
+  return checked(std::move(m));
+}
+
+Membership with_address(Membership m, const Member& moved) {
+  for (Member& member : m.members)
+    if (member.id == moved.id)
+      member.address = moved.address;
+  insert(m.moved, moved.id);
   return checked(std::move(m));
 }
 

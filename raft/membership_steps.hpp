@@ -12,6 +12,8 @@ namespace kiwi::raft {
 Membership with_learner(Membership m, Member node, bool joining, NodeId replaced);
 /// Requires a learner that is not joining.
 Membership without_learner(Membership m, NodeId learner);
+/// Requires a member with this id, and feature level 3.
+Membership with_address(Membership m, const Member& moved);
 /// The change ends: who was joining stays a learner.
 Membership without_change(Membership m);
 /// Requires somebody joining.

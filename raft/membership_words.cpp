@@ -12,6 +12,8 @@ const char* to_string(MembershipChange::Kind kind) {
       return "remove";
     case MembershipChange::Kind::replace:
       return "replace";
+    case MembershipChange::Kind::move:
+      return "address";
   }
   return "?";
 }

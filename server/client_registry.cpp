@@ -58,7 +58,7 @@ std::string client_line(const ClientInfo& client, std::uint64_t now_ms) {
   add_number("psub", 0);
   add_number("ssub", 0);
   add_number("multi", -1);
-  add_number("qbuf", static_cast<std::int64_t>(client.query_buffer_bytes));
+  add_number("qbuf", static_cast<std::int64_t>(client.query_buffer_bytes + client.backlog_bytes));
   add_number("oll", static_cast<std::int64_t>(client.waiting_replies));
   add_number("omem", static_cast<std::int64_t>(client.reply_buffer_bytes));
   std::string command(client.last_command);

@@ -33,6 +33,7 @@ struct ClientInfo {
   std::uint64_t commands = 0;
   // Kept up to date by the connection:
   std::uint64_t query_buffer_bytes = 0;
+  std::uint64_t backlog_bytes = 0;       // more input, read ahead while replies wait
   std::uint64_t waiting_replies = 0;     // reply slots not yet written
   std::uint64_t reply_buffer_bytes = 0;  // written but not yet taken by the socket
 };
@@ -50,6 +51,9 @@ struct ServerTotals {
   std::uint64_t protocol_errors = 0;     // (c) connections closed for what they sent
   std::uint64_t admission_waits = 0;     // (c) times that a connection had to wait for its turn
   std::uint64_t admission_refusals = 0;  // (c) commands whose turn did not come in time
+  /// (c) ClientInfo::backlog_bytes of all open connections, and connections closed at a limit of these.
+  std::uint64_t backlog_bytes = 0;
+  std::uint64_t backlog_disconnections = 0;
 };
 
 class ClientRegistry {

@@ -30,7 +30,9 @@ std::vector<ConfigParameter> config_table(const ConfigFacts& facts) {
       {"read-mode", facts.read_mode},  // Kiwi's own
       {"requirepass", ""},
       {"save", ""},
+      {"tcp-keepalive", std::to_string(facts.tcp_keepalive_s)},
       {"timeout", std::to_string(facts.idle_timeout_s)},
+      {"total-query-buffer-limit", std::to_string(facts.total_query_buffer_limit)},  // Kiwi's own
   };
 }
 

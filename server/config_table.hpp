@@ -23,6 +23,8 @@ struct ConfigFacts {
   std::uint64_t client_query_buffer_limit = 0;
   std::string read_mode;             // quorum or lease
   std::uint64_t idle_timeout_s = 0;  // 0: idle clients stay
+  std::uint64_t tcp_keepalive_s = 0;
+  std::uint64_t total_query_buffer_limit = 0;
 };
 
 std::vector<ConfigParameter> config_table(const ConfigFacts& facts);

@@ -39,7 +39,7 @@ void info_clients(const InfoSources& from, InfoText& out) {
   std::uint64_t largest_reply = 0;
   std::uint64_t waiting = 0;
   for (const auto& [id, client] : from.clients.all()) {
-    largest_query = std::max(largest_query, client->query_buffer_bytes);
+    largest_query = std::max(largest_query, client->query_buffer_bytes + client->backlog_bytes);
     largest_reply = std::max(largest_reply, client->reply_buffer_bytes);
     waiting += client->waiting_replies;
   }
@@ -48,6 +48,7 @@ void info_clients(const InfoSources& from, InfoText& out) {
   out.add("maxclients", from.environment.max_clients);
   out.add("client_recent_max_input_buffer", largest_query);
   out.add("client_recent_max_output_buffer", largest_reply);
+  out.add("total_query_buffer_bytes", from.clients.totals().backlog_bytes);
   out.add("commands_in_flight", waiting);
 }
 
@@ -88,6 +89,7 @@ void info_stats(const InfoSources& from, InfoText& out) {
   out.add("rejected_connections", totals.rejected_connections);
   out.add("admission_waits", totals.admission_waits);
   out.add("admission_refusals", totals.admission_refusals);
+  out.add("client_query_buffer_limit_disconnections", totals.backlog_disconnections);
   out.add("total_error_replies", totals.error_replies);
   out.add("protocol_errors", totals.protocol_errors);
   if (!from.status.with_stats)

@@ -28,6 +28,13 @@ std::optional<std::uint64_t> number(std::string_view text, int base = 10) {
   return value;
 }
 
+/// The host goes into replies whose fields are parted by spaces, commas and line ends.
+bool is_plain_host(std::string_view host) {
+  constexpr std::size_t kLongestName = 255;
+  return host.size() <= kLongestName &&
+         std::all_of(host.begin(), host.end(), [](char c) { return c > ' ' && c <= '~' && c != ','; });
+}
+
 /// Reads the arguments of one command from left to right; the first problem stays.
 class Words {
  public:
@@ -53,6 +60,8 @@ class Words {
                          : tl::expected<NodeAddress, std::string>(tl::make_unexpected("no address"));
     if (!parsed)
       fail(parsed.error());
+    else if (!is_plain_host(parsed->host))
+      fail("the host is neither a name nor an IP address");
     ++next_;
     return parsed ? *parsed : NodeAddress{};
   }
@@ -112,6 +121,8 @@ std::string accepted(const AdminCall& call, const AdminAnswer& answer) {
       return at + node + " is a learner" + kWatch;
     case Kind::add_voter:
       return at + node + " becomes a voter once it has caught up" + kWatch;
+    case Kind::move:
+      return at + node + " is at " + to_string(change.address) + "; restart it to make it listen there";
     case Kind::remove:
       return at + node + " leaves" + kWatch;
     case Kind::replace:
@@ -152,6 +163,10 @@ tl::expected<AdminCall, Reply> parse_admin_call(const CommandSpec& spec, const R
   call.what = AdminCall::What::change;
   if (spec.name == "add") {
     call.change.kind = Kind::add_voter;
+    call.change.node = words.node();
+    call.change.address = words.address();
+  } else if (spec.name == "address") {
+    call.change.kind = Kind::move;
     call.change.node = words.node();
     call.change.address = words.address();
   } else if (spec.name == "remove") {

@@ -5,6 +5,7 @@
 
 #include "messages/assert.hpp"
 #include "messages/key_slot.hpp"
+#include "messages/parse_address.hpp"
 #include "server/cluster.hpp"
 #include "server/command_reply.hpp"
 #include "server/config_table.hpp"
@@ -36,6 +37,8 @@ Reply select_database(std::string_view wanted) {
   return *number == 0 ? Reply::ok() : Reply::error("ERR DB index is out of range");
 }
 
+bool is_http(std::string_view name) { return is_word(name, "post") || is_word(name, "host:"); }
+
 }  // namespace
 
 Session::Session(std::shared_ptr<ClientRegistry> registry,
@@ -57,6 +60,8 @@ Step Session::handle(const RedisCommand& command, std::uint64_t now_ms) {
   KIWI_ASSERT(!command.args.empty(), "a command has a name");
   info_.last_command_ms = now_ms;
   const auto* spec = find_command(command);
+  if (spec == nullptr && is_http(command.args[0].view()))
+    return HttpRequest{};
   if (spec == nullptr)
     return reply_now(Reply::error(unknown_command_error(command)));
   if (!arity_fits(*spec, command.args.size()))
@@ -157,7 +162,7 @@ Reply Session::answer(const RedisCommand& command, RespVersion version, const No
   const auto* spec = find_command(command);
   KIWI_ASSERT(spec != nullptr, "only a known command is answered");
   if (spec->container == "cluster")
-    return cluster_reply(spec->name, status);
+    return cluster_reply(spec->name, with_announced_addresses(status));
   if (spec->name == "hello")
     return hello_reply(info_, version, status);
   if (spec->name == "raft.nodes")
@@ -165,7 +170,23 @@ Reply Session::answer(const RedisCommand& command, RespVersion version, const No
   if (spec->container == "raft.snapshot")
     return snapshot_list_reply(status.snapshots.built);
   KIWI_ASSERT(spec->name == "info", "only what handle() said NeedStatus for is answered");
-  return info_reply(command, InfoSources{status, process, *registry_, *environment_});
+  return info_reply(command,
+                    InfoSources{with_announced_addresses(status), process, *registry_, *environment_});
+}
+
+NodeAddress Session::announced(NodeAddress address) const {
+  if (is_wildcard(address.host))
+    if (auto local = parse_host_port(info_.local_address))
+      address.host = std::move(local->host);
+  return address;
+}
+
+/// Other members too: this node reaches one with a wildcard address only if they share a host.
+NodeStatus Session::with_announced_addresses(NodeStatus status) const {
+  status.address = announced(status.address);
+  status.leader_outside.address = announced(status.leader_outside.address);
+  for (auto& member : status.membership.members) member.address = announced(member.address);
+  return status;
 }
 
 void Session::reset() {

@@ -18,6 +18,7 @@
 //   GetDigest       -> DigestRequest to the raft actor, then digest_reply(...)
 //   MakeSnapshot    -> BuildSnapshot to the raft actor, then snapshot_reply(manifest)
 //   AskAdmin        -> AdminCall to the raft actor, then admin_reply(spec, call, answer)
+//   HttpRequest     -> no reply; close once the earlier replies are written
 
 #include <cstdint>
 #include <memory>
@@ -63,8 +64,10 @@ struct AskAdmin {
   const CommandSpec* spec = nullptr;
   AdminCall call;
 };
+/// A web page can make a browser send lines of its choice to this port, after a POST line and a Host header.
+struct HttpRequest {};
 using Step = std::variant<ReplyNow, SubmitCommand, NeedStatus, InitCluster, PutDigestMarker, GetDigest,
-                          MakeSnapshot, AskAdmin>;
+                          MakeSnapshot, AskAdmin, HttpRequest>;
 
 struct ConnectionFacts {
   std::string address;        // "127.0.0.1:50000"
@@ -90,6 +93,9 @@ class Session {
   Reply answer(const RedisCommand& command, RespVersion version, const NodeStatus& status,
                const ProcessFigures& process) const;
 
+  /// A node's address as this client is told it: the host by which the client came stands for a wildcard.
+  NodeAddress announced(NodeAddress address) const;
+
   /// How the reply to the command handled last is written.
   RespVersion version() const { return info_.version; }
   std::uint64_t id() const { return info_.id; }
@@ -100,6 +106,7 @@ class Session {
  private:
   Step on_connection(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms);
   Step on_node(const CommandSpec& spec, const RedisCommand& command);
+  NodeStatus with_announced_addresses(NodeStatus status) const;
   Step hello(const RedisCommand& command);
   Reply client(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms);
   Reply client_list(const RedisCommand& command, std::uint64_t now_ms) const;

@@ -10,13 +10,10 @@
 namespace kiwi {
 
 namespace {
-using namespace std::chrono_literals;
-
 // Replies of all commands in flight of one connection may weigh about this much together.
 constexpr std::uint64_t kReplyBudgetBytes = 32ull << 20;
 // The transport holds a second copy of what the client does not take.
 constexpr std::size_t kHandOver = 128 << 10;
-constexpr auto kCloseLimit = 5s;
 // One command of up to this weight, with none before or behind it, waits for no turn: a health check, an
 // operator, a client that does not pipeline. The limit of clients bounds these.
 constexpr std::uint64_t kExemptWeight = 4 << 10;
@@ -75,8 +72,11 @@ void ClientConnection::pump() {
     waiting = waiting && !full();
   }
   pumping_ = false;
-  if (full())
+  if (full()) {
+    if (replies_wait())
+      transport_.replies_wait();
     return;
+  }
   if (input_over_ && slots_.empty() && unsent() == 0)
     transport_.end();
   else
@@ -151,7 +151,7 @@ void ClientConnection::close_when_written() {
   if (unsent() == 0)
     transport_.end();
   else  // a client that takes nothing any more does not hold the connection for ever
-    transport_.give_up_after(kCloseLimit);
+    transport_.give_up_after(kStallLimit);
 }
 
 void ClientConnection::submit() {
@@ -250,6 +250,11 @@ void ClientConnection::execute(const RedisCommand& command, Terms terms) {
     fill(slot, std::move(now->reply), now->close);
     return;
   }
+  if (std::holds_alternative<HttpRequest>(step)) {
+    slots_.pop_back();
+    close_on_http();
+    return;
+  }
   submit();  // what the node is asked now comes after what was sent before
   if (auto* need = std::get_if<NeedStatus>(&step))
     ask_node(command, slot, session_.version(), *need);
@@ -260,16 +265,24 @@ void ClientConnection::execute(const RedisCommand& command, Terms terms) {
   else if (std::holds_alternative<MakeSnapshot>(step))
     make_snapshot(slot);
   else if (auto* admin = std::get_if<AskAdmin>(&step))
-    ask<AdminAnswer>(admin->call, slot,
-                     [this, spec = admin->spec, call = admin->call](const AdminAnswer& answer) {
-                       auto reply = admin_reply(*spec, call, answer);
-                       count_error(reply);
-                       return reply;
-                     });
+    ask<AdminAnswer>(admin->call, slot, [this, spec = admin->spec, call = admin->call](AdminAnswer answer) {
+      answer.leader = session_.announced(answer.leader);
+      auto reply = admin_reply(*spec, call, answer);
+      count_error(reply);
+      return reply;
+    });
   else if (auto* get = std::get_if<GetDigest>(&step))
     ask<DigestAnswer>(DigestRequest{get->index}, slot, [](const DigestAnswer& a) {
       return digest_reply(a.found ? std::optional(a.digest) : std::nullopt);
     });
+}
+
+void ClientConnection::close_on_http() {
+  closing_ = true;
+  ++shared_->registry->totals().protocol_errors;
+  if (const auto& log = shared_->options.log)
+    log->warn("event=client_sent_http client={} addr={} help=\"a web page may be attacking this port\"", id(),
+              session_.info().address);
 }
 
 void ClientConnection::answered(Answer& answer) {
@@ -304,13 +317,13 @@ void ClientConnection::refuse(std::uint64_t slot, AnswerKind kind, const NodeAdd
   if (slot < first_slot_ || slot - first_slot_ >= slots_.size())
     return;
   ++shared_->registry->totals().error_replies;
-  fill(slot, refusal(kind, leader, slots_[slot - first_slot_].key_slot));
+  fill(slot, refusal(kind, session_.announced(leader), slots_[slot - first_slot_].key_slot));
 }
 
 Reply ClientConnection::refusal_of(std::uint64_t slot, const caf::error& error) {
   ++shared_->registry->totals().error_replies;
   auto key_slot = slot < first_slot_ ? std::uint16_t{0} : slots_[slot - first_slot_].key_slot;
-  return refusal(answer_kind_of(error), leader_of(error), key_slot);
+  return refusal(answer_kind_of(error), session_.announced(leader_of(error)), key_slot);
 }
 
 void ClientConnection::write_ready() {

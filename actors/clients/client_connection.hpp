@@ -5,8 +5,8 @@
 // (client_socket.hpp) and by the laboratory's simulated connections.
 //
 // Bounded on both sides: a connection with too many commands in flight, or too many bytes that the client
-// does not take, is full, and its transport should not read on until ClientTransport::room(). So is one that
-// waits for its turn because the replica has enough work (admission.hpp).
+// does not take, is full, and its transport should bring no more until ClientTransport::room(). So is one
+// that waits for its turn because the replica has enough work (admission.hpp).
 
 #include <caf/all.hpp>
 #include <chrono>
@@ -63,6 +63,8 @@ class ClientTransport {
   virtual std::size_t write(std::string_view bytes) = 0;
   /// There is room again, or still: reading may go on.
   virtual void room() = 0;
+  /// There is no room until the client takes replies. It may be unable to before it has written more.
+  virtual void replies_wait() {}
   /// Calls ClientConnection::give_up after this long.
   virtual void give_up_after(std::chrono::milliseconds limit) = 0;
   /// Closes what the client sees; end() follows.
@@ -73,6 +75,9 @@ class ClientTransport {
 
 class ClientConnection {
  public:
+  /// How long a client may take none of its replies where that costs the node something.
+  static constexpr std::chrono::milliseconds kStallLimit{5000};
+
   /// `transport` must live as long.
   ClientConnection(ClientTransport& transport, std::shared_ptr<RedisShared> shared, ConnectionFacts facts);
   ~ClientConnection();
@@ -98,7 +103,11 @@ class ClientConnection {
   void give_up();
 
   std::uint64_t id() const { return session_.id(); }
+  ClientInfo& info() { return session_.info(); }
   bool full() const;
+  /// Full of replies that the client has not taken.
+  bool replies_wait() const { return !closing_ && unsent() >= shared_->options.max_unsent_bytes; }
+  bool waits_for_node() const { return !slots_.empty() || waits_for_turn(); }
   bool waits_for_turn() const { return ticket_ != 0; }
   /// Nothing more is read or taken; ends when everything is written.
   bool closing() const { return closing_; }
@@ -121,6 +130,7 @@ class ClientConnection {
   std::optional<Terms> ask_admission(const RedisCommand& first);
   void take_commands();
   void execute(const RedisCommand& command, Terms terms);
+  void close_on_http();
   void charge(Slot& slot, const RedisCommand& command);
   void submit();
   template <class Expected, class MakeReply>

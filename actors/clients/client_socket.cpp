@@ -14,10 +14,10 @@ const std::uint32_t ClientSocket::kReading = EPOLLIN;
 
 namespace {
 
-ConnectionFacts facts_of(int fd, const RedisOptions& options) {
+ConnectionFacts facts_of(int fd) {
   ConnectionFacts facts;
   facts.address = remote_address(fd);
-  facts.local_address = options.bind_address + ":" + std::to_string(options.port);
+  facts.local_address = local_address(fd);
   facts.fd = fd;
   return facts;
 }
@@ -29,30 +29,67 @@ bool comes_later() { return errno == EAGAIN || errno == EWOULDBLOCK || errno == 
 ClientSocket::ClientSocket(ClientHost& host, OwnedSocket socket, std::shared_ptr<RedisShared> shared)
     : host_(host),
       socket_(std::move(socket)),
-      connection_(*this, shared, facts_of(socket_.fd(), shared->options)) {}
+      shared_(std::move(shared)),
+      active_ms_(host.now_ms()),
+      connection_(*this, shared_, facts_of(socket_.fd())),
+      backlog_(connection_.info().backlog_bytes, shared_->registry->totals().backlog_bytes) {}
 
 void ClientSocket::wait_for(std::uint32_t events) {
   if (!ended_ && std::exchange(waits_for_, events) != events)
     host_.wait_for(socket_.fd(), connection_.id(), events);
 }
 
+std::uint32_t ClientSocket::wanted_events() const {
+  const bool full = connection_.full();
+  std::uint32_t events = 0;
+  // A socket that takes replies is always ready for that, so the backlog gets a piece of each turn.
+  if (!unsent_.empty() || (!full && !backlog_.empty()))
+    events |= EPOLLOUT;
+  if (!input_over_ && (!full || (connection_.replies_wait() && !overflows())))
+    events |= EPOLLIN;
+  return events;
+}
+
 void ClientSocket::ready(std::uint32_t events, std::span<char> buffer) {
+  KIWI_ASSERT(!buffer.empty(), "to read nothing looks like the end");
   const bool broken = (events & (EPOLLERR | EPOLLHUP)) != 0;
-  if (!broken && (events & EPOLLOUT) != 0)
+  const bool readable = (events & EPOLLIN) != 0 && !input_over_;
+  if (!broken && (events & EPOLLOUT) != 0 && !unsent_.empty())
     write_on();
-  // Only when it sends on: most clients wait for their answers, which saves two system calls a turn.
-  if (connection_.full() && (events & EPOLLIN) != 0)
-    wait_for(waits_for_ & ~std::uint32_t{EPOLLIN});
-  if (!ended_ && (waits_for_ & EPOLLIN) != 0 && (broken || (events & EPOLLIN) != 0))
-    read(buffer, broken);  // finds out what is broken, behind what came before
-  else if (broken)
+  if (ended_)
+    return;
+  const bool was_full = connection_.full();
+  if (broken && (was_full || input_over_ || !backlog_.empty()))
     end();
+  else if (!was_full && !backlog_.empty())
+    take_backlog(buffer.size());
+  else if (!was_full && (broken || readable))
+    read(buffer, broken);  // finds out what is broken, behind what came before
+  else if (readable && connection_.replies_wait())
+    read_ahead(buffer);
+  // Only when it sends on: most clients wait for their answers, which saves two system calls a turn.
+  const bool listens_on = !was_full && !input_over_ && connection_.waits_for_turn();
+  wait_for(wanted_events() | (listens_on ? waits_for_ & EPOLLIN : 0));
+}
+
+void ClientSocket::retry(std::span<char> buffer) {
+  ready(overflows() ? EPOLLIN | EPOLLOUT : EPOLLOUT, buffer);
+}
+
+bool ClientSocket::stalled() const {
+  return (waits_for_ & EPOLLOUT) != 0 && idle_time() >= ClientConnection::kStallLimit;
+}
+
+bool ClientSocket::deadlocked() const {
+  return overflow_ms_ && stalled() &&
+         std::chrono::milliseconds(now_ms() - *overflow_ms_) >= ClientConnection::kStallLimit;
 }
 
 void ClientSocket::read(std::span<char> buffer, bool broken) {
-  KIWI_ASSERT(!buffer.empty(), "to read nothing looks like the end");
+  overflow_ms_.reset();
   const auto got = ::recv(socket_.fd(), buffer.data(), buffer.size(), MSG_DONTWAIT);
   if (got > 0) {
+    active_ms_ = now_ms();
     connection_.received({buffer.data(), static_cast<std::size_t>(got)});
   } else if (got == 0 && !broken) {
     input_over_ = true;  // `printf ... | nc -N` still listens
@@ -60,19 +97,50 @@ void ClientSocket::read(std::span<char> buffer, bool broken) {
   } else if (got == 0 || !comes_later()) {
     end();
   }
-  if (input_over_ || (connection_.full() && !connection_.waits_for_turn()))
-    wait_for(waits_for_ & ~std::uint32_t{EPOLLIN});
 }
 
-void ClientSocket::room() {
-  if (!input_over_)
-    wait_for(waits_for_ | EPOLLIN);
+void ClientSocket::read_ahead(std::span<char> buffer) {
+  const auto& options = shared_->options;
+  const auto most = std::min({std::uint64_t{buffer.size()}, options.max_backlog_bytes - backlog_.size(),
+                              options.max_total_backlog_bytes - shared_->registry->totals().backlog_bytes});
+  // Without room, only to tell more input from the end of it.
+  const auto got = most > 0 ? ::recv(socket_.fd(), buffer.data(), most, MSG_DONTWAIT)
+                            : ::recv(socket_.fd(), buffer.data(), 1, MSG_DONTWAIT | MSG_PEEK);
+  if (got > 0 && most == 0) {
+    overflow_ms_ = overflow_ms_.value_or(now_ms());
+    host_.overflowed();
+    return;
+  }
+  overflow_ms_.reset();
+  if (got > 0) {
+    active_ms_ = now_ms();
+    backlog_.push({buffer.data(), static_cast<std::size_t>(got)});
+  } else if (got == 0) {
+    input_over_ = true;
+    if (backlog_.empty())
+      connection_.input_over();
+  } else if (!comes_later()) {
+    end();
+  }
 }
+
+void ClientSocket::take_backlog(std::size_t most) {
+  const auto piece = backlog_.front().substr(0, most);
+  active_ms_ = now_ms();
+  connection_.received(piece);
+  backlog_.pop(piece.size());
+  if (input_over_ && backlog_.empty())
+    connection_.input_over();
+}
+
+void ClientSocket::room() { wait_for(waits_for_ | wanted_events()); }
 
 std::size_t ClientSocket::write(std::string_view bytes) {
   if (ended_)
     return bytes.size();
   const auto sent = unsent_.empty() ? send_now(socket_.fd(), bytes) : 0;
+  if (sent > 0)
+    active_ms_ = now_ms();
   if (sent < bytes.size()) {
     unsent_.push(bytes.substr(sent));
     wait_for(waits_for_ | EPOLLOUT);  // an error that send_now met comes back with it
@@ -82,9 +150,10 @@ std::size_t ClientSocket::write(std::string_view bytes) {
 
 void ClientSocket::write_on() {
   const auto sent = send_now(socket_.fd(), unsent_.front());
+  if (sent == 0)
+    return;
+  active_ms_ = now_ms();
   unsent_.pop(sent);
-  if (unsent_.empty())
-    wait_for(waits_for_ & ~std::uint32_t{EPOLLOUT});
   connection_.transferred(sent);
 }
 

@@ -2,18 +2,21 @@
 
 // A client's connection over TCP: the socket around ClientConnection. Belongs to the Redis server's actor
 // (redis_server.cpp) and lives on CAF's IO thread. A connection that is full is not read, so TCP holds the
-// client back.
+// client back. But while it is full of replies that the client has not taken, input goes into a backlog,
+// which is later taken in the same pieces and turns as if it came from the socket.
 
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 
 #include "actors/clients/client_connection.hpp"
+#include "actors/clients/request_backlog.hpp"
 #include "actors/net/peer_socket.hpp"
 
 namespace kiwi {
@@ -30,6 +33,8 @@ class ClientHost {
                    std::function<void(const ReplicaAnswer&)> done) = 0;
   virtual std::string render(const caf::error& error) const = 0;
   virtual void give_up_after(std::uint64_t client, std::chrono::milliseconds limit) = 0;
+  /// A socket has input for which the backlogs have no room: ClientSocket::retry is due from time to time.
+  virtual void overflowed() = 0;
   /// It may be destroyed as soon as none of its functions is running.
   virtual void ended(std::uint64_t client) = 0;
 };
@@ -54,6 +59,17 @@ class ClientSocket final : public ClientTransport {
   bool ended() const { return ended_; }
   /// Something happened: `events` as epoll has them. `buffer` is for what is read.
   void ready(std::uint32_t events, std::span<char> buffer);
+  /// Writes what the kernel takes, which epoll reports only once that is much, and reads what overflowed.
+  void retry(std::span<char> buffer);
+
+  std::uint64_t backlog_bytes() const { return backlog_.size(); }
+  bool overflows() const { return overflow_ms_.has_value(); }
+  /// Since a byte came or left.
+  std::chrono::milliseconds idle_time() const { return std::chrono::milliseconds(now_ms() - active_ms_); }
+  /// It waits for the client to take replies, and no byte has moved for the stall limit.
+  bool stalled() const;
+  /// Stalled, and it has been overflowing for as long: it gets on only if a backlog goes.
+  bool deadlocked() const;
 
   // --- ClientTransport
   std::uint64_t now_ms() const override { return host_.now_ms(); }
@@ -64,6 +80,7 @@ class ClientSocket final : public ClientTransport {
   std::string render(const caf::error& error) const override { return host_.render(error); }
   std::size_t write(std::string_view bytes) override;
   void room() override;
+  void replies_wait() override { room(); }
   void give_up_after(std::chrono::milliseconds limit) override {
     host_.give_up_after(connection_.id(), limit);
   }
@@ -72,16 +89,23 @@ class ClientSocket final : public ClientTransport {
 
  private:
   void read(std::span<char> buffer, bool broken);
+  void read_ahead(std::span<char> buffer);
+  void take_backlog(std::size_t most);
+  std::uint32_t wanted_events() const;
   void write_on();
   void wait_for(std::uint32_t events);
 
   ClientHost& host_;
   OwnedSocket socket_;
+  std::shared_ptr<RedisShared> shared_;
   std::uint32_t waits_for_ = kReading;
   ByteQueue unsent_;  // what the kernel has not taken yet
+  std::uint64_t active_ms_;
+  std::optional<std::uint64_t> overflow_ms_;  // since when input waits that the backlogs have no room for
   bool input_over_ = false;
   bool ended_ = false;
   ClientConnection connection_;
+  RequestBacklog backlog_;
 };
 
 }  // namespace kiwi

@@ -1,20 +1,16 @@
 #include "actors/clients/redis_server.hpp"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <exception>
+#include <optional>
 #include <span>
 #include <unordered_map>
 #include <utility>
 
 #include "actors/clients/client_socket.hpp"
+#include "actors/net/listener.hpp"
 #include "actors/net/poll_set.hpp"
 #include "actors/runtime/io_thread.hpp"
-#include "messages/assert.hpp"
 #include "server/refusal.hpp"
 
 namespace kiwi {
@@ -23,8 +19,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t kDoor = 0;  // no client has this id
-constexpr int kAcceptAtOnce = 64;
-constexpr auto kAcceptPause = 100ms;  // when there is no descriptor left
 // What one turn reads must be done before the next heartbeat can be.
 constexpr std::size_t kTurnBytes = 1 << 20;
 // Behind answers, as long as somebody asks again.
@@ -35,6 +29,8 @@ constexpr std::size_t kWaitingBytes = 64 << 20;
 constexpr std::size_t kLongReads = 32;
 // Answers make room, and admit the next ones. This is for when none come.
 constexpr auto kQueueCheck = 20ms;
+constexpr auto kBacklogCheck = 100ms;
+constexpr auto kIdleCheck = 500ms;
 
 /// Answers are on their way, or a client does not take them: it has had its time.
 struct GiveUpClient {
@@ -46,14 +42,22 @@ struct CheckQueue {
   bool at_once = false;  // a turn was too short for all that may go
 };
 
+/// A client overflows.
+struct CheckBacklogs {};
+
+struct CheckIdle {};
+
 using ServerImpl = ClientPort::extend<caf::reacts_to<GiveUpClient>, caf::reacts_to<caf::open_atom>,
-                                      caf::reacts_to<caf::close_atom>, caf::reacts_to<CheckQueue>>;
+                                      caf::reacts_to<caf::close_atom>, caf::reacts_to<CheckQueue>,
+                                      caf::reacts_to<CheckBacklogs>, caf::reacts_to<CheckIdle>>;
 
 }  // namespace
 }  // namespace kiwi
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::GiveUpClient)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::CheckQueue)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::CheckBacklogs)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::CheckIdle)
 
 namespace kiwi {
 
@@ -67,13 +71,13 @@ struct ServerState : ClientHost {
 
   explicit ServerState(Self actor) : self(actor) {}
 
-  void start(std::shared_ptr<RedisShared> with, OwnedSocket listening) {
+  void start(std::shared_ptr<RedisShared> with, ListeningSocket listening) {
     shared = std::move(with);
     shared->admission = Admission(shared->options.admission);
-    door = std::move(listening);
     sockets.start(self->system(), [this] { look(); });
-    const bool open = sockets.add(door.fd(), kDoor, ClientSocket::kReading);
-    KIWI_ASSERT(open, "a new epoll set takes a listening socket");
+    door.emplace(std::move(listening), sockets, kDoor, shared->options.log);
+    if (shared->options.idle_timeout_s != 0)
+      self->delayed_send(self, kIdleCheck, CheckIdle{});
   }
 
   // --- Turns
@@ -128,7 +132,13 @@ struct ServerState : ClientHost {
 
   void give_up(std::uint64_t client) {
     begin_turn();
-    with_client(client, [](ClientSocket& c) { c.connection().give_up(); });
+    with_client(client, [&](ClientSocket& c) {
+      c.retry(buffer);
+      if (stopping || c.stalled())
+        c.connection().give_up();
+      else  // it is still taking its last replies
+        c.give_up_after(ClientConnection::kStallLimit);
+    });
     end_turn();
   }
 
@@ -136,7 +146,7 @@ struct ServerState : ClientHost {
     if (std::exchange(stopping, true))
       return;
     begin_turn();
-    door = {};
+    door.reset();
     std::vector<std::uint64_t> all;
     for (const auto& [client, unused] : shared->registry->all()) all.push_back(client);
     for (const auto client : all) with_client(client, [](ClientSocket& c) { c.connection().stop(); });
@@ -206,22 +216,96 @@ struct ServerState : ClientHost {
     }
   }
 
+  // --- Clients that do not get on
+
+  /// Ended ones stay until the end of the turn, so the pointers are good until then. Oldest first.
+  template <class Wanted>
+  std::vector<ClientSocket*> clients_where(Wanted wanted) const {
+    std::vector<ClientSocket*> found;
+    for (const auto& [id, unused] : shared->registry->all())
+      if (const auto& client = clients.at(id); !client->ended() && wanted(*client))
+        found.push_back(client.get());
+    return found;
+  }
+
+  void retry_all(const std::vector<ClientSocket*>& some) {
+    const auto each = std::span(buffer).first(ClientSocket::part_of(kTurnBytes, some.size()));
+    for (auto* client : some) with_client(client->connection().id(), [&](ClientSocket& c) { c.retry(each); });
+  }
+
+  void check_backlogs() {
+    begin_turn();
+    auto holders =
+        clients_where([](const ClientSocket& c) { return c.overflows() || c.backlog_bytes() > 0; });
+    // Space that has come free goes to the smallest first, and the largest is the first to be closed.
+    std::ranges::stable_sort(holders, {}, &ClientSocket::backlog_bytes);
+    retry_all(holders);
+    bool wants_space = false;
+    for (auto* client : holders) {
+      if (client->ended() || !client->deadlocked())
+        continue;
+      if (client->backlog_bytes() >= shared->options.max_backlog_bytes)
+        close_for_backlog(*client, "client-query-buffer-limit");
+      else
+        wants_space = true;
+    }
+    if (wants_space && gone.empty())
+      close_largest_stalled(holders);
+    backlog_check_scheduled = false;
+    if (std::ranges::any_of(holders, &ClientSocket::overflows))
+      overflowed();
+    end_turn();
+  }
+
+  /// One that holds nothing frees nothing, so all such go at once.
+  void close_largest_stalled(const std::vector<ClientSocket*>& by_size) {
+    for (auto next = by_size.rbegin(); next != by_size.rend(); ++next) {
+      auto* client = *next;
+      const bool holds = client->backlog_bytes() > 0;
+      if (holds ? client->stalled() : client->deadlocked()) {
+        close_for_backlog(*client, "total-query-buffer-limit");
+        if (holds)
+          return;
+      }
+    }
+  }
+
+  void close_for_backlog(ClientSocket& client, const char* limit) {
+    ++shared->registry->totals().backlog_disconnections;
+    if (const auto& log = shared->options.log)
+      log->warn(
+          "event=client_query_buffer_full client={} addr={} bytes={} limit={} help=\"closed: it takes no "
+          "replies\"",
+          client.connection().id(), client.connection().info().address, client.backlog_bytes(), limit);
+    client.connection().give_up();
+  }
+
+  void check_idle() {
+    if (stopping)
+      return;
+    begin_turn();
+    const auto idle = [limit = std::chrono::seconds(shared->options.idle_timeout_s)](ClientSocket& c) {
+      return c.idle_time() > limit && !c.connection().waits_for_node();
+    };
+    const auto suspects = clients_where(idle);
+    retry_all(suspects);
+    for (auto* client : suspects) {
+      if (client->ended() || !idle(*client))
+        continue;
+      if (const auto& log = shared->options.log)
+        log->debug("event=client_timed_out client={} addr={}", client->connection().id(),
+                   client->connection().info().address);
+      client->connection().give_up();
+    }
+    self->delayed_send(self, kIdleCheck, CheckIdle{});
+    end_turn();
+  }
+
   // --- Clients that come
 
   void accept_clients() {
-    for (int i = 0; i < kAcceptAtOnce && door; ++i) {
-      OwnedSocket socket(::accept4(door.fd(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
-      if (socket) {
-        try_welcome(std::move(socket));
-      } else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
-        // They wait in the kernel meanwhile.
-        sockets.change(door.fd(), kDoor, 0);
-        self->delayed_send(self, kAcceptPause, caf::open_atom_v);
-        return;
-      } else if (errno != ECONNABORTED && errno != EINTR) {
-        return;
-      }
-    }
+    if (door && door->accept([this](OwnedSocket socket) { try_welcome(std::move(socket)); }))
+      self->delayed_send(self, Listener::kPause, caf::open_atom_v);
   }
 
   void try_welcome(OwnedSocket socket) {
@@ -235,7 +319,7 @@ struct ServerState : ClientHost {
 
   void open_again() {
     if (door)
-      sockets.change(door.fd(), kDoor, ClientSocket::kReading);
+      door->resume();
   }
 
   void welcome(OwnedSocket socket) {
@@ -246,9 +330,7 @@ struct ServerState : ClientHost {
       send_now(socket.fd(), text);
       return;
     }
-    const int on = 1;
-    ::setsockopt(socket.fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    ::setsockopt(socket.fd(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+    tune_client_socket(socket.fd(), shared->options.tcp_keepalive_s);
     auto client = std::make_unique<ClientSocket>(*this, std::move(socket), shared);
     const auto id = client->connection().id();
     if (sockets.add(client->fd(), id, ClientSocket::kReading))
@@ -274,12 +356,16 @@ struct ServerState : ClientHost {
   void give_up_after(std::uint64_t client, std::chrono::milliseconds limit) override {
     self->delayed_send(self, limit, GiveUpClient{client});
   }
+  void overflowed() override {
+    if (!std::exchange(backlog_check_scheduled, true))
+      self->delayed_send(self, kBacklogCheck, CheckBacklogs{});
+  }
   void ended(std::uint64_t client) override { gone.push_back(client); }
 
   Self self;
   std::shared_ptr<RedisShared> shared;
   PollSet sockets;
-  OwnedSocket door;
+  std::optional<Listener> door;
   std::unordered_map<std::uint64_t, std::unique_ptr<ClientSocket>> clients;  // by id; never iterated
   std::vector<std::uint64_t> gone;                                           // go at the end of the turn
   std::vector<std::uint64_t> to_pump;
@@ -289,12 +375,13 @@ struct ServerState : ClientHost {
   bool check_scheduled = false;      // a CheckQueue is on its way
   bool going_on = false;             // one with `at_once` is
   bool follows_up = false;           // the replica waits for the next Submit
+  bool backlog_check_scheduled = false;
   bool stopping = false;
   std::vector<char> buffer = std::vector<char>(ClientSocket::kMostBytes);  // of whoever is read
 };
 
 ServerImpl::behavior_type redis_server(ServerState::Self self, std::shared_ptr<RedisShared> shared,
-                                       const std::shared_ptr<OwnedSocket>& listening) {
+                                       const std::shared_ptr<ListeningSocket>& listening) {
   auto* state = &self->state;
   state->start(std::move(shared), std::move(*listening));
   self->set_exit_handler([state](const caf::exit_msg&) { state->stop(); });
@@ -303,6 +390,8 @@ ServerImpl::behavior_type redis_server(ServerState::Self self, std::shared_ptr<R
       [state](const GiveUpClient& m) { state->give_up(m.client); },
       [state](caf::open_atom) { state->open_again(); },
       [state](const CheckQueue& m) { state->check_queue(m); },
+      [state](CheckBacklogs) { state->check_backlogs(); },
+      [state](CheckIdle) { state->check_idle(); },
       [self](caf::close_atom) { self->quit(); },
   };
 }
@@ -321,7 +410,7 @@ tl::expected<RedisServer, std::string> spawn_redis_server(caf::actor_system& sys
   shared->options = std::move(options);
   auto port = listening->port;
   auto actor = spawn_at(system, CorePlace::io_thread, redis_server, std::move(shared),
-                        std::make_shared<OwnedSocket>(std::move(listening->socket)));
+                        std::make_shared<ListeningSocket>(std::move(*listening)));
   if (log)
     log->info("event=redis_listening address={}", where);
   return RedisServer{caf::actor_cast<caf::actor>(actor), port};

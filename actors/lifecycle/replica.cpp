@@ -33,6 +33,7 @@ Replica spawn_replica(caf::actor_system& system, OpenedReplica opened, ReplicaOp
   options.cluster = opened.identity.cluster;
   options.instance = opened.identity.instance;
   options.address = opened.identity.address;
+  options.address_on_trial = opened.address_on_trial;
   options.raft.id = options.id;
   options.raft.activates = true;
   options.machine = opened.machine->traits();

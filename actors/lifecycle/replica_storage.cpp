@@ -51,9 +51,6 @@ Result<void> check_flags(const OpenOptions& o, const storage::Identity& found) {
   if (o.id && o.id != found.node)
     return mismatch("the data directory " + o.dir + " belongs to node " + to_string(found.node) +
                     ", not to node " + to_string(o.id));
-  if (o.address && *o.address != found.address)
-    return mismatch("the data directory " + o.dir + " says the address " + to_string(found.address) +
-                    ", the command line says " + to_string(*o.address));
   if (!o.initial_cluster.empty()) {
     auto given = membership_of(o.initial_cluster);
     if (cluster_id_of(given, o.cluster_token, found.origin) != found.cluster)
@@ -62,6 +59,27 @@ Result<void> check_flags(const OpenOptions& o, const storage::Identity& found) {
                       " (the cluster token counts too)" +
                       (found.origin.empty() ? "" : "; it was " + found.origin));
   }
+  return {};
+}
+
+/// Where the node listens in this run.
+Result<void> choose_address(const OpenOptions& o, OpenedReplica& opened) {
+  auto& identity = opened.identity;
+  const auto& memberships = opened.restored.memberships;
+  const Membership newest = memberships.empty() ? Membership{} : memberships.back().second;
+  const Member* self = newest.feature_level >= kFeatureLevel3 ? newest.find(identity.node) : nullptr;
+  const NodeAddress expected =
+      self != nullptr && newest.has_moved(self->id) ? self->address : identity.address;
+  const NodeAddress chosen = o.address.value_or(expected);
+  if (!o.reopening) {
+    const bool may_be_confirmed = self != nullptr && (self->address == chosen || newest.members.size() > 1);
+    if (chosen != expected && !may_be_confirmed)
+      return mismatch("the data directory " + o.dir + " says the address " + to_string(expected) +
+                      ", the command line says " + to_string(chosen) +
+                      "; RAFT.NODE ADDRESS changes an address");
+    opened.address_on_trial = chosen != expected || chosen != identity.address;
+  }
+  identity.address = chosen;
   return {};
 }
 
@@ -219,6 +237,8 @@ Result<OpenedReplica> open_replica(const OpenOptions& o) {
         StorageError{StorageSubject::log, StorageVerb::open, StorageKind::mismatch,
                      o.dir + " has " + unsupported_level_text(r.memberships.back().second.feature_level),
                      StorageOutcome::not_written});
+  if (auto chosen = choose_address(o, opened); !chosen)
+    return tl::unexpected(chosen.error());
   return opened;
 }
 

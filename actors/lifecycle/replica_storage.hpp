@@ -26,6 +26,8 @@ struct OpenOptions {
   std::optional<NodeAddress> address;   // nothing: take it from the directory
   std::vector<Member> initial_cluster;  // empty: none given
   std::string cluster_token;
+  /// By a running node: it stays at `address`, whatever the directory says.
+  bool reopening = false;
   InstanceId new_instance;  // drawn by the caller, used only when the directory is made
   MachineFactory make_machine;
   rocksdb::Env* env = nullptr;  // null: the real one
@@ -39,6 +41,7 @@ struct OpenOptions {
 struct OpenedReplica {
   std::shared_ptr<storage::DataDirectory> directory;  // kept until both databases are closed
   storage::Identity identity;
+  bool address_on_trial = false;  // identity.address is new; see ReplicaOptions
   std::unique_ptr<storage::LogStore> log;
   std::unique_ptr<StateMachine> machine;
   raft::Restored restored;
@@ -62,7 +65,8 @@ struct OpenedReplica {
 /// snapshot of at least restored.purged.
 ///
 /// A flag that contradicts what the directory says is
-/// StorageKind::mismatch with both values in the text.
+/// StorageKind::mismatch with both values in the text. A new address is accepted if the membership has it,
+/// or if the other members may have given it to this node in its absence.
 Result<OpenedReplica> open_replica(const OpenOptions& options);
 
 }  // namespace kiwi

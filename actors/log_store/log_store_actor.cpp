@@ -51,6 +51,13 @@ caf::result<LogEntries> LogStoreState::read(const LogRead& call) {
   return LogEntries{call.stamp, std::move(*entries)};
 }
 
+caf::result<NodeAddress> LogStoreState::record(const RecordAddress& call) {
+  const std::lock_guard turn(log->in_use);
+  if (auto done = store().record_address(call.address); !done)
+    return to_caf_error(done.error());
+  return call.address;
+}
+
 caf::result<ClusterId> LogStoreState::adopt(const AdoptCluster& call) {
   const std::lock_guard turn(log->in_use);
   if (auto done = store().adopt_cluster(call.cluster, call.initial); !done)
@@ -122,6 +129,7 @@ LogStoreImpl::behavior_type log_store(LogStoreState::Self self, std::shared_ptr<
       [state](const LogRead& m) { return state->read(m); },
       [state](const LogStatsRequest&) { return state->figures(); },
       [state](const DiskSpaceRequest& m) { return state->space(m); },
+      [state](const RecordAddress& m) { return state->record(m); },
       [state](const AdoptCluster& m) { return state->adopt(m); },
       [state](caf::flush_atom) { state->flush(); },
       [state](const ScrubSlice&) { state->scrub(); },

@@ -26,6 +26,7 @@ struct LogStoreState {
   caf::result<LogWritten> write(LogWrite& call);
   void flush();
   caf::result<LogEntries> read(const LogRead& call);
+  caf::result<NodeAddress> record(const RecordAddress& call);
   caf::result<ClusterId> adopt(const AdoptCluster& call);
   LogStoreFigures figures() const;
   DiskSpace space(const DiskSpaceRequest& call);

@@ -142,6 +142,7 @@ PromptLogImpl::behavior_type prompt_log(PromptLogState::Self self, LogStoreActor
       [s](LogRead& m) { return s->pass<LogEntries>(m); },
       [s](LogStatsRequest& m) { return s->pass<LogStoreFigures>(m); },
       [s](DiskSpaceRequest& m) { return s->pass<DiskSpace>(m); },
+      [s](RecordAddress& m) { return s->pass<NodeAddress>(m); },
       [s](AdoptCluster& m) { return s->pass<ClusterId>(m); },
       // itself
       [s](caf::flush_atom) { s->flush(); },

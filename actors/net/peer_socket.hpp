@@ -9,6 +9,7 @@
 #include <string_view>
 #include <tl/expected.hpp>
 #include <utility>
+#include <vector>
 
 namespace kiwi {
 
@@ -37,15 +38,20 @@ using SocketError = std::string;
 struct ListeningSocket {
   OwnedSocket socket;
   std::uint16_t port = 0;
+  std::vector<OwnedSocket> others;  // of a name with several addresses
 };
-/// Listens on address:port; port 0 lets the system choose. The address is a number or a name; empty means
-/// all.
+/// Listens on address:port; port 0 lets the system choose. The address is a number, IPv6 with or without
+/// brackets, or a name, which stands for each of its addresses that this host has; empty means all.
 tl::expected<ListeningSocket, SocketError> listen_on(const std::string& address, std::uint16_t port);
 
 /// No Nagle; a silent or unreachable other side is noticed in seconds instead of a quarter of an hour. So
 /// after a partition the link is new, not one that waits for a retransmission whose interval has grown to
 /// minutes.
 void tune_peer_socket(int fd);
+
+/// No Nagle. As in Redis, keep-alive probes begin after so many seconds of silence, and after as many again
+/// without an answer the connection ends. 0: no probes.
+void tune_client_socket(int fd, std::uint32_t keepalive_s);
 
 /// Ends a connection at once and without a connection_closed_msg. CAF's own close() would keep the socket for
 /// as long as the other side reads nothing. What the kernel already took is still sent.
@@ -63,8 +69,9 @@ inline std::size_t send_now(caf::io::connection_handle hdl, std::string_view byt
   return send_now(fd_of(hdl), bytes);
 }
 
-/// "host:port" of the other side; empty when it is gone already.
+/// "host:port" or "[host]:port" of the other side; empty when it is gone already.
 std::string remote_address(int fd);
-std::string remote_address(caf::io::abstract_broker& broker, caf::io::connection_handle hdl);
+/// The same of this side: the address by which the other one came.
+std::string local_address(int fd);
 
 }  // namespace kiwi

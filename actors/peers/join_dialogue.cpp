@@ -21,8 +21,11 @@ JoinDialogue::JoinDialogue(JoinRequest request, Clock now)
 
 std::vector<std::string> JoinDialogue::question() const {
   const auto& self = request_.self;
+  // IPv6 in brackets: version 0.1.0 takes no other form.
+  const auto address = to_string(HostPort{self.address.host, self.address.redis_port}) + "@" +
+                       std::to_string(self.address.raft_port);
   return {"RAFT.NODE",        "ADD",
-          to_string(self.id), to_string(self.address),
+          to_string(self.id), address,
           "INSTANCE",         hex(request_.instance.value),
           "CLUSTER",          hex(request_.cluster.value)};
 }

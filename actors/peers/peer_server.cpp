@@ -2,8 +2,10 @@
 
 #include <caf/io/all.hpp>
 #include <map>
+#include <optional>
 #include <utility>
 
+#include "actors/net/listener.hpp"
 #include "actors/net/peer_socket.hpp"
 #include "actors/peers/peer_hello.hpp"
 #include "messages/codec.hpp"
@@ -26,9 +28,22 @@ class Server {
 
   explicit Server(Self self) : self_(self) {}
 
-  void start(PeerServerOptions options, int fd) {
+  void start(PeerServerOptions options, ListeningSocket listening) {
     options_ = std::move(options);
-    self_->add_doorman(fd);
+    // Not CAF's doorman: it tells nobody when accept() fails, and tries again at once.
+    ports_.start(self_->system(), [this] { accept(); });
+    listener_.emplace(std::move(listening), ports_, 0, options_.log);
+  }
+
+  void accept() {
+    if (listener_ &&
+        listener_->accept([this](OwnedSocket socket) { accepted(self_->add_scribe(socket.release())); }))
+      caf::delayed_anon_send(caf::actor_cast<caf::actor>(self_), Listener::kPause, caf::open_atom_v);
+  }
+
+  void accept_again() {
+    if (listener_)
+      listener_->resume();
   }
 
   void accepted(caf::io::connection_handle hdl) {
@@ -38,7 +53,7 @@ class Server {
     self_->configure_read(hdl, caf::io::receive_policy::at_most(kMaxHelloBytes));
     self_->ack_writes(hdl, true);
     auto serial = next_serial_++;
-    Inbound fresh{serial, Phase::hello, FrameReader(kMaxHelloBytes), {}, 0, remote_address(*self_, hdl)};
+    Inbound fresh{serial, Phase::hello, FrameReader(kMaxHelloBytes), {}, 0, remote_address(fd_of(hdl))};
     inbound_.insert_or_assign(hdl, std::move(fresh));
     greeting_.emplace(serial, hdl);
     caf::delayed_anon_send(caf::actor_cast<caf::actor>(self_), options_.greeting_limit, caf::tick_atom_v,
@@ -88,6 +103,7 @@ class Server {
   }
 
   void stop(const caf::error& reason) {
+    listener_.reset();
     while (!inbound_.empty()) forget(inbound_.begin()->first);
     self_->quit(reason);
   }
@@ -215,6 +231,8 @@ class Server {
 
   Self self_;
   PeerServerOptions options_;
+  PollSet ports_;
+  std::optional<Listener> listener_;
   std::map<caf::io::connection_handle, Inbound> inbound_;
   // By serial, so oldest first: those that are not welcome.
   std::map<std::uint64_t, caf::io::connection_handle> greeting_;
@@ -222,7 +240,7 @@ class Server {
 };
 
 caf::behavior peer_server(Server::Self self, const PeerServerOptions& options,
-                          const std::shared_ptr<OwnedSocket>& socket) {
+                          const std::shared_ptr<ListeningSocket>& listening) {
   auto* state = &self->state;
   auto log = options.log;
   self->set_exit_handler([state](const caf::exit_msg& m) { state->stop(m.reason); });
@@ -233,13 +251,12 @@ caf::behavior peer_server(Server::Self self, const PeerServerOptions& options,
     log->error("event=stray_message actor=peer_server");
     return caf::sec::unexpected_message;
   });
-  state->start(options, socket->release());
+  state->start(options, std::move(*listening));
   return {
-      [state](const caf::io::new_connection_msg& m) { state->accepted(m.handle); },
+      [state](caf::open_atom) { state->accept_again(); },
       [state](const caf::io::new_data_msg& m) { state->received(m); },
       [state](const caf::io::data_transferred_msg& m) { state->transferred(m); },
       [state](const caf::io::connection_closed_msg& m) { state->closed(m.handle); },
-      [state, self](const caf::io::acceptor_closed_msg&) { state->stop(caf::sec::cannot_open_port); },
       [state](caf::tick_atom, std::uint64_t serial) { state->timer(serial); },
   };
 }
@@ -251,9 +268,10 @@ tl::expected<PeerServer, std::string> spawn_peer_server(caf::actor_system& syste
   auto listening = listen_on(options.bind_address, options.port);
   if (!listening)
     return tl::unexpected(listening.error());
-  auto socket = std::make_shared<OwnedSocket>(std::move(listening->socket));
-  auto actor = system.middleman().spawn_broker(peer_server, std::move(options), std::move(socket));
-  return PeerServer{actor, listening->port};
+  const auto port = listening->port;
+  auto actor = system.middleman().spawn_broker(peer_server, std::move(options),
+                                               std::make_shared<ListeningSocket>(std::move(*listening)));
+  return PeerServer{actor, port};
 }
 
 }  // namespace kiwi

@@ -28,6 +28,8 @@ void RaftState::tick() {
     return;
   self->delayed_send(self, std::chrono::milliseconds(options.tick_ms), caf::tick_atom_v);
   ++now_ticks;
+  if (!watch_own_address())
+    return;
   ask_for_room();
   read_clocks();
   core->tick();

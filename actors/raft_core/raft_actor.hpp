@@ -7,6 +7,7 @@
 //   raft_clients.cpp  commands in, answers out: who waits for what
 //   raft_peers.cpp    who may speak to us
 //   raft_links.cpp    to whom we speak: links are made and ended as the membership says
+//   raft_address.cpp  this node's own address, when the membership changes it
 //   raft_admin.cpp    changes of membership, transfers of leadership, joining
 //   raft_snapshots.cpp  who gets one, and the install of one
 //   raft_room.cpp     how full the disk is
@@ -109,6 +110,9 @@ struct RaftState {
     std::uint64_t used_tick = 0;    // when it was last needed
     std::uint64_t member_tick = 0;  // when the peer was last a member; before: when the link was made
     bool tells_removal = false;     // it was made to say so
+    std::uint64_t heard_tick = 0;   // when the peer last sent something
+    std::uint64_t tried_tick = 0;   // when the link was made, or last seen up
+    bool detour = false;            // `address` is the one in the peer's Hello, and has not answered yet
   };
   struct ClientWrites {
     Index last;
@@ -227,6 +231,8 @@ struct RaftState {
   void make_link(const Member& peer);
   void end_link(NodeId peer);
   void end_unused_links();
+  /// A link that is down goes to the member's address, or to the one in its Hello.
+  void follow_address(const Member& member);
   /// A node of this cluster that the membership here does not know, as when it lags behind, calls. Empty: it
   /// is answered at the address it gives.
   std::string meet_stranger(const Hello& hello);
@@ -234,6 +240,10 @@ struct RaftState {
   void told_removed(NodeId by);
   /// It was removed, and that is committed.
   bool gone(NodeId node) const;
+
+  // --- raft_address.cpp
+  /// Once per tick. False: the node stops.
+  bool watch_own_address();
 
   // --- raft_admin.cpp
   caf::result<AdminAnswer> admin(AdminCall& m);
@@ -274,6 +284,7 @@ struct RaftState {
   std::map<NodeId, PeerActor> peers;
   std::map<NodeId, Link> links;                   // same keys as `peers`
   std::map<NodeId, NodeAddress> strangers;        // see meet_stranger
+  std::map<NodeId, NodeAddress> hello_addresses;  // of members, see follow_address
   std::map<NodeId, InstanceId> bindings;          // durable
   std::map<NodeId, InstanceId> pending_bindings;  // on their way to the disk
   std::vector<NodeId> connected;                  // sorted
@@ -321,6 +332,8 @@ struct RaftState {
   bool tick_in_flight = false;
   std::uint32_t bulk_ticks = 1;  // for the next drain_expired()
   std::uint16_t logged_level = kBaseFeatureLevel;
+  std::uint64_t trial_since_tick = 0;  // of options.address_on_trial
+  NodeAddress logged_address;          // this node's in the membership
   std::uint64_t applied_stamp_ms = 0;
   std::uint64_t next_deadline_ms = 0;
 

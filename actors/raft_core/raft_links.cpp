@@ -15,6 +15,8 @@ namespace {
 constexpr std::uint64_t kLingerMs = 10'000;
 /// Nodes of this cluster that the membership here does not know, at a time.
 constexpr std::size_t kMaxStrangers = 16;
+/// How long one of a member's two addresses is tried before the other.
+constexpr std::uint64_t kDetourMs = 2000;
 }  // namespace
 
 void RaftState::make_link(const Member& peer) {
@@ -22,7 +24,7 @@ void RaftState::make_link(const Member& peer) {
   hello.invites = core->membership().contains(peer.id);
   hello.removed = gone(peer.id);
   peers.emplace(peer.id, options.make_peer(peer, hello, ReplicaActor{self}));
-  links.emplace(peer.id, Link{peer.address, now_ticks, now_ticks, hello.removed});
+  links.emplace(peer.id, Link{peer.address, now_ticks, now_ticks, hello.removed, 0, now_ticks});
 }
 
 void RaftState::end_link(NodeId peer) {
@@ -41,23 +43,50 @@ bool RaftState::gone(NodeId node) const {
 
 void RaftState::follow_membership() {
   for (const auto& member : core->peers()) {
-    if (auto link = links.find(member.id); link != links.end()) {
+    if (auto link = links.find(member.id); link != links.end())
       link->second.used_tick = link->second.member_tick = now_ticks;
-      if (link->second.address == member.address)
-        continue;
-      end_link(member.id);  // it called from an address that it does not have any more
-    }
-    make_link(member);
+    else
+      make_link(member);
   }
   end_unused_links();
+}
+
+void RaftState::follow_address(const Member& member) {
+  Link& link = links.at(member.id);
+  // A link that is up reaches the right instance. It stays: a moved node listens at its old address until it
+  // restarts, and may be needed to commit its own move.
+  if (std::binary_search(connected.begin(), connected.end(), member.id)) {
+    link.tried_tick = now_ticks;
+    link.detour = false;
+    return;
+  }
+  const bool tried_enough = link.tried_tick + kDetourMs / options.tick_ms < now_ticks;
+  if (link.address != member.address) {
+    if (link.detour && !tried_enough)
+      return;
+    end_link(member.id);
+    make_link(member);
+    return;
+  }
+  // It speaks to this node and cannot be answered. If it leads and this log lacks its move, only an answer
+  // brings that entry here.
+  const auto claimed = hello_addresses.find(member.id);
+  if (tried_enough && link.heard_tick > link.tried_tick && claimed != hello_addresses.end() &&
+      claimed->second != member.address && claimed->second.raft_port != 0) {
+    end_link(member.id);
+    make_link(Member{member.id, claimed->second});
+    links.at(member.id).detour = true;
+  }
 }
 
 void RaftState::end_unused_links() {
   const bool removed = core->removed() && core->role() != raft::Role::leader;
   const auto needed = core->peers();
   for (const auto& peer : needed)
-    if (auto link = links.find(peer.id); link != links.end() && !removed)
+    if (auto link = links.find(peer.id); link != links.end() && !removed) {
       link->second.used_tick = link->second.member_tick = now_ticks;
+      follow_address(peer);
+    }
   if (!removed && links.size() == needed.size())
     return;  // as most of the time: each link is a member's
   if (removed && removed_since_tick == 0) {
@@ -80,8 +109,10 @@ void RaftState::end_unused_links() {
 }
 
 std::string RaftState::meet_stranger(const Hello& hello) {
-  if (core->membership().contains(hello.node))
+  if (core->membership().contains(hello.node)) {
+    hello_addresses[hello.node] = hello.address;
     return {};
+  }
   if (core->removed())
     return "node " + to_string(options.id) + " was removed from the cluster itself";
   const auto not_member = "node " + to_string(hello.node) + " is not a member";
@@ -106,7 +137,7 @@ std::string RaftState::meet_stranger(const Hello& hello) {
 
 void RaftState::heard_from(NodeId peer) {
   if (auto link = links.find(peer); link != links.end()) {
-    link->second.used_tick = now_ticks;
+    link->second.used_tick = link->second.heard_tick = now_ticks;
     // By now it would have heard of its removal by the log, or by a refusal, if this link reached it.
     const bool late = link->second.member_tick + kLingerMs / options.tick_ms < now_ticks;
     if (late && !link->second.tells_removal && gone(peer)) {

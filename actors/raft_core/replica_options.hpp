@@ -29,6 +29,8 @@ struct ReplicaOptions {
   ClusterId cluster;  // 0: none yet
   InstanceId instance;
   NodeAddress address;
+  /// `address` is not what the data directory says: the membership must confirm it (raft_address.cpp).
+  bool address_on_trial = false;
   std::string cluster_token;
   raft::Options raft;
   MachineTraits machine;

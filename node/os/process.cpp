@@ -11,7 +11,6 @@
 #include <fstream>
 #include <random>
 
-#include "messages/limits.hpp"
 #include "node/os/memory_limit.hpp"
 #include "server/config_table.hpp"
 
@@ -68,7 +67,10 @@ std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& opt
   facts.log_level = redis_log_level(options.log_level);
   facts.max_clients = options.max_clients;
   facts.read_mode = options.read_mode;
-  facts.client_query_buffer_limit = kMaxRequestBytes;
+  facts.client_query_buffer_limit = options.client_query_buffer_bytes;
+  facts.total_query_buffer_limit = options.total_query_buffer_bytes;
+  facts.idle_timeout_s = options.idle_timeout_s;
+  facts.tcp_keepalive_s = options.tcp_keepalive_s;
   e->config = config_table(facts);
   return e;
 }

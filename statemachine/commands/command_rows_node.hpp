@@ -276,6 +276,17 @@ inline constexpr CommandSpec kRaftNodeSubcommands[] = {
      .arguments =
          "id:integer address:string learner?=LEARNER configuration:integer?=IF instance:string?=INSTANCE "
          "cluster:string?=CLUSTER"},
+    {.name = "address",
+     .container = "raft.node",
+     .arity = -4,
+     .place = CommandPlace::node,
+     .flags = kFlagAdmin | kFlagNoscript | kFlagLoading | kFlagStale,
+     .categories = "@admin @slow @dangerous",
+     .summary = "Changes a member's address; the node listens there from its next start.",
+     .since = "0.2.0",
+     .group = "raft",
+     .complexity = "O(1)",
+     .arguments = "id:integer address:string configuration:integer?=IF"},
     {.name = "cancel",
      .container = "raft.node",
      .arity = 2,

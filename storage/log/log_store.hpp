@@ -26,7 +26,7 @@ class Env;
 
 namespace kiwi::storage {
 
-/// Who this data directory is. Written once, when the directory is made (rule 11).
+/// Who this data directory is. Node and instance are written once, when the directory is made (rule 11).
 struct Identity {
   ClusterId cluster;  // 0: belongs to no cluster yet
   NodeId node;
@@ -124,9 +124,11 @@ class LogStore {
   virtual Result<std::vector<Entry>> read(Index first, Index last, std::uint64_t max_bytes) const = 0;
   /// Turns a directory without a cluster into one of this cluster (RAFT.CLUSTER INIT). Durable on return.
   virtual Result<void> adopt_cluster(ClusterId cluster, const Membership& initial) = 0;
+  /// The node has moved. Durable on return.
+  virtual Result<void> record_address(const NodeAddress& address) = 0;
   /// Makes this directory one of another cluster: writes the identity, forgets all bindings, and does `step`,
-  /// all in one write: after a crash either all of it is there or nothing. Requires the node, instance and
-  /// address to stay (asserted). For a node that is not running (kiwi-node recover).
+  /// all in one write: after a crash either all of it is there or nothing. Requires the node and the
+  /// instance to stay (asserted). For a node that is not running (kiwi-node recover).
   virtual Result<void> begin_new_cluster(const Identity& identity, const LogWrite& step) = 0;
 
   /// Reads about so much of what lies on the disk again, and compares it with its checksums. True: a round is

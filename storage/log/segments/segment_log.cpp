@@ -349,14 +349,24 @@ Result<void> SegmentLog::adopt_cluster(ClusterId cluster, const Membership& init
   return put(std::move(next), {}, &names);
 }
 
+Result<void> SegmentLog::record_address(const NodeAddress& address) {
+  if (poison_) {
+    return tl::unexpected(*poison_);
+  }
+  auto names = names_;
+  names.identity.address = address;
+  auto next = shape_;
+  ++next.state.serial;
+  return put(std::move(next), {}, &names);
+}
+
 Result<void> SegmentLog::begin_new_cluster(const Identity& identity, const LogWrite& step) {
   if (poison_) {
     return tl::unexpected(*poison_);
   }
   const auto& own = names_.identity;
-  KIWI_ASSERT(
-      identity.node == own.node && identity.instance == own.instance && identity.address == own.address,
-      "a directory stays that of its node");
+  KIWI_ASSERT(identity.node == own.node && identity.instance == own.instance,
+              "a directory stays that of its node");
   auto next = shape_;
   ++next.state.serial;
   next.bound = {};

@@ -5,6 +5,7 @@ kiwi_test(messages_test
     codec_test.cpp
     frame_reader_test.cpp
     key_slot_test.cpp
+    parse_address_test.cpp
     resp_inline_test.cpp
     resp_parser_fuzz_test.cpp
     resp_parser_test.cpp

@@ -7,6 +7,7 @@ kiwi_settings(raft_test_kit)
 kiwi_test(raft_core_test
   SOURCES
     activation_test.cpp
+    address_change_test.cpp
     apply_test.cpp
     durability_test.cpp
     election_test.cpp

@@ -51,6 +51,8 @@ struct FullServer : Server {
     totals.rejected_connections = 1201;
     totals.admission_waits = 1291;
     totals.admission_refusals = 1292;
+    totals.backlog_bytes = 1293;
+    totals.backlog_disconnections = 1294;
     totals.error_replies = 1202;
     totals.input_bytes = 1203;
     totals.output_bytes = 1204;
@@ -172,6 +174,8 @@ TEST(Info, EveryFigureIsInItsPlace) {
       {"rejected_connections", "1201"},
       {"admission_waits", "1291"},
       {"admission_refusals", "1292"},
+      {"total_query_buffer_bytes", "1293"},
+      {"client_query_buffer_limit_disconnections", "1294"},
       {"total_error_replies", "1202"},
       {"protocol_errors", "1205"},
       {"expired_keys", "1603"},

@@ -18,10 +18,12 @@ struct FakeHost final : ClientHost {
   void ask(std::uint64_t, const ReplicaQuestion&, std::function<void(const ReplicaAnswer&)>) override {}
   std::string render(const caf::error&) const override { return {}; }
   void give_up_after(std::uint64_t, std::chrono::milliseconds) override {}
+  void overflowed() override { ++overflows; }
   void ended(std::uint64_t) override { ++ends; }
 
   std::uint32_t waits_for = ClientSocket::kReading;
   int ends = 0;
+  int overflows = 0;
 };
 
 struct ClientSocketTest : testing::Test {
@@ -97,6 +99,29 @@ TEST_F(ClientSocketTest, WhatTheKernelDoesNotTakeLeavesLaterAndInOrder) {
   }
   EXPECT_TRUE(heard == expected) << heard.size() << " bytes of " << expected.size();
   EXPECT_EQ(host.waits_for, ClientSocket::kReading);
+}
+
+TEST_F(ClientSocketTest, WhileRepliesWaitInputIsReadAheadUpToTheLimit) {
+  shared->options.max_backlog_bytes = 10;
+  const std::string large(2'000'000, 'x');
+  say("GET a\r\n");
+  ready(EPOLLIN);
+  answer_all(large);
+  say("ECHO a\r\nECHO b\r\n");
+  ready(EPOLLIN);
+  ready(EPOLLIN);
+  EXPECT_EQ(shared->registry->totals().backlog_bytes, 10u);
+  EXPECT_EQ(host.overflows, 1);
+  EXPECT_EQ(host.waits_for, EPOLLOUT);
+  const auto expected = "$2000000\r\n" + large + "\r\n$1\r\na\r\n$1\r\nb\r\n";
+  std::string heard;
+  for (int i = 0; i < 1000 && heard.size() < expected.size(); ++i) {
+    heard += hear();
+    ready(host.waits_for);
+  }
+  EXPECT_TRUE(heard == expected) << heard.size() << " bytes of " << expected.size();
+  EXPECT_EQ(shared->registry->totals().backlog_bytes, 0u);
+  EXPECT_FALSE(socket->overflows());
 }
 
 TEST_F(ClientSocketTest, WhoHasSaidAllStillHearsTheAnswers) {

@@ -26,6 +26,15 @@ TEST(JoinDialogue, AsksToBeAddedWithItsIdAddressInstanceAndCluster) {
                                       "CLUSTER", "0000000000000012"}));
 }
 
+TEST(JoinDialogue, SpeaksIpv6AsVersion010Does) {
+  auto r = request();
+  r.self.address.host = "::1";
+  JoinDialogue dialogue(r, 0ms);
+  EXPECT_EQ(dialogue.question().at(3), "[::1]:7004@17004");
+  EXPECT_FALSE(dialogue.answered("-MOVED 0 ::1:7002", 1ms).over);
+  EXPECT_EQ(dialogue.target(), (HostPort{"::1", 7002}));
+}
+
 TEST(JoinDialogue, AStatusIsTheEndAndARefusalForGoodNamesWhoRefused) {
   JoinDialogue added(request(), 0ms);
   const auto yes = added.answered("+OK configuration 7: ...", 1ms);
