@@ -2,32 +2,9 @@
 
 #include <algorithm>
 
+#include "messages/edit_distance.hpp"
+
 namespace kiwi::lab::script {
-namespace {
-
-/// Edit distance with neighbours swapped counting one; both texts are short.
-std::size_t distance(std::string_view a, std::string_view b) {
-  std::vector<std::size_t> before(b.size() + 1);
-  std::vector<std::size_t> last(b.size() + 1);
-  std::vector<std::size_t> now(b.size() + 1);
-  for (std::size_t j = 0; j <= b.size(); ++j) {
-    last[j] = j;
-  }
-  for (std::size_t i = 1; i <= a.size(); ++i) {
-    now[0] = i;
-    for (std::size_t j = 1; j <= b.size(); ++j) {
-      now[j] = std::min({last[j] + 1, now[j - 1] + 1, last[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1)});
-      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) {
-        now[j] = std::min(now[j], before[j - 2] + 1);
-      }
-    }
-    before.swap(last);
-    last.swap(now);
-  }
-  return last[b.size()];
-}
-
-}  // namespace
 
 std::string to_string(const Error& error) {
   std::string text = error.file;
@@ -60,7 +37,7 @@ std::string did_you_mean(std::string_view word, const std::vector<std::string_vi
   std::size_t nearest = std::max<std::size_t>(word.size() / 3, word.size() > 1 ? 1 : 0) + 1;
   std::string_view best;
   for (const auto candidate : known) {
-    const std::size_t d = candidate.size() > 64 ? 64 : distance(word, candidate);
+    const std::size_t d = candidate.size() > 64 ? 64 : edit_distance(word, candidate);
     if (d < nearest) {
       nearest = d;
       best = candidate;

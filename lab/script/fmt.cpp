@@ -5,6 +5,7 @@
 #include "lab/script/format.hpp"
 #include "lab/script/source.hpp"
 #include "lab/script/verbs.hpp"
+#include "messages/text_file.hpp"
 
 namespace kiwi::lab::script {
 namespace {
@@ -195,17 +196,15 @@ tl::expected<std::string, Errors> fmt(const Source& source) {
   std::string result;
   bool blank = false;
   bool about = false;
-  std::string_view text = source.text;
-  if (text.size() > kMaxScriptBytes) {
+  if (source.text.size() > kMaxScriptBytes) {
     return tl::unexpected(Errors{{source.name, 0, 0, 1, "the scenario is too long", {}, {}}});
   }
+  const std::string plain = plain_text(source.text);
+  std::string_view text = plain;
   for (int number = 1; !text.empty() && !errors.full(); ++number) {
     const auto end = text.find('\n');
     auto line = text.substr(0, end);
     text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-    if (line.ends_with('\r')) {
-      line.remove_suffix(1);
-    }
     SourceLine kept{0, number, 0, std::string(line.substr(0, kMaxLineBytes))};
     try {
       kept = source_line(0, number, line);

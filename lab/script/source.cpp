@@ -6,6 +6,7 @@
 
 #include "lab/chance.hpp"
 #include "lab/script/values.hpp"
+#include "messages/text_file.hpp"
 
 namespace kiwi::lab::script {
 namespace {
@@ -50,10 +51,10 @@ class Reader {
   }
 
  private:
-  void add_file(const std::string& name, std::string_view text, int depth) {
+  void add_file(const std::string& name, std::string_view content, int depth) {
     const int file = static_cast<int>(sources_.files.size());
     sources_.files.push_back(name);
-    bytes_ += text.size();
+    bytes_ += content.size();
     if (bytes_ > kMaxScriptBytes) {
       errors_.add({name,
                    0,
@@ -64,13 +65,12 @@ class Reader {
                    {}});
       return;
     }
+    const std::string plain = plain_text(content);
+    std::string_view text = plain;
     for (int number = 1; !text.empty() && !errors_.full(); ++number) {
       const auto end = text.find('\n');
       auto line = text.substr(0, end);
       text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-      if (line.ends_with('\r')) {
-        line.remove_suffix(1);
-      }
       // Kept while mistakes are told, which need the text.
       SourceLine kept{file, number, 0, std::string(line.substr(0, kMaxLineBytes))};
       try {
@@ -194,6 +194,10 @@ void ErrorList::add(const SourceLine& line, const Mistake& mistake) {
               mistake.hint,
               shown(line.text, column)};
   error.length = std::clamp(static_cast<int>(kShown) - column + 1, 1, error.length);
+  if (line.text.find(kNoBreakSpace) != std::string::npos) {
+    error.hint.append(error.hint.empty() ? "" : "; ")
+        .append("this line has a no-break space, which is no blank");
+  }
   errors_.push_back(std::move(error));
 }
 

@@ -13,6 +13,32 @@ std::string formatted(std::string_view text) {
   return result.value_or("");
 }
 
+TEST(Format, AnyLineEndAndAByteOrderMarkMeanTheSame) {
+  const auto clean = parsed(kLeaderCut);
+  for (const std::string end : {"\n", "\r\n", "\r"}) {
+    std::string text;
+    for (const char c : kLeaderCut) {
+      text += c == '\n' ? end : std::string(1, c);
+    }
+    std::string utf16 = "\xFF\xFE";
+    for (const char c : text) {
+      utf16 += {c, '\0'};
+    }
+    for (const auto& saved : {text, "\xEF\xBB\xBF" + text, utf16}) {
+      EXPECT_EQ(formatted(saved), formatted(kLeaderCut));
+      EXPECT_TRUE(parsed(saved).blocks == clean.blocks);
+      ParseOptions options;
+      options.load = [&](const std::string&) { return saved; };
+      EXPECT_EQ(parsed("include other.scenario", options).blocks.size(), clean.blocks.size());
+    }
+    EXPECT_TRUE(errors_of("scenario x" + end + end + "at 1s crush n1").starts_with("x.scenario:3:7:"));
+  }
+}
+
+TEST(Format, AnErrorTellsOfANoBreakSpace) {
+  EXPECT_NE(errors_of("scenario x\nat 1s crash\u00A0n1\n").find("no-break space"), std::string::npos);
+}
+
 constexpr std::string_view kMessy = R"(
 
 # about it all
