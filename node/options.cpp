@@ -3,13 +3,16 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <charconv>
+#include <cstdlib>
 #include <filesystem>
 #include <map>
 #include <set>
 
 #include "messages/assert.hpp"
-#include "node/config_file.hpp"
+#include "node/flag_values.hpp"
 #include "node/help_format.hpp"
+#include "node/settings.hpp"
+#include "node/text.hpp"
 #include "node/version.hpp"
 
 namespace kiwi {
@@ -18,6 +21,7 @@ namespace {
 
 struct Raw {
   std::uint64_t id = 0;
+  std::string id_text;  // as typed
   std::string address;
   std::string initial_cluster;
   std::string config;
@@ -31,7 +35,7 @@ const std::map<std::string, std::uint64_t> kTimes = {
 CLI::Option* add_size(CLI::App& app, const char* flag, std::uint64_t& value, std::uint64_t least,
                       const char* help, std::uint64_t most = 1ull << 50) {
   return app.add_option(flag, value, help)
-      ->transform(CLI::AsSizeValue(false))
+      ->transform(with_fractions(CLI::AsSizeValue(false)))
       ->check(CLI::Range(least, most))
       ->option_text("SIZE");
 }
@@ -106,7 +110,7 @@ void define_raft(CLI::App& app, NodeOptions& o) {
                  "How a leader confirms a linearizable read: quorum (a ReadIndex round) or lease (by its "
                  "clock). Leases need the same mode, election timeout and heartbeat on all nodes; see "
                  "docs/guarantees.md")
-      ->check(CLI::IsMember({"quorum", "lease"}))
+      ->transform(CLI::IsMember({"quorum", "lease"}, CLI::ignore_case))
       ->option_text("MODE")
       ->capture_default_str();
 }
@@ -133,7 +137,7 @@ void define_log_retention(CLI::App& app, NodeOptions& o) {
   add_number(app, "--log-keep-entries", "N", o.log_keep_entries, std::uint64_t{16}, std::uint64_t{1} << 40,
              "The log is purged when it has a quarter more entries than this");
   app.add_option("--log-keep-age", o.log_keep_age_ms, "Older entries are purged in any case")
-      ->transform(CLI::AsNumberWithUnit(kTimes, CLI::AsNumberWithUnit::UNIT_REQUIRED))
+      ->transform(with_fractions(CLI::AsNumberWithUnit(kTimes, CLI::AsNumberWithUnit::UNIT_REQUIRED)))
       ->check(CLI::Range(std::uint64_t{1'000}, std::uint64_t{1} << 50))
       ->option_text("TIME")
       ->default_str("7d");
@@ -150,19 +154,23 @@ void define_log_retention(CLI::App& app, NodeOptions& o) {
 void define_process(CLI::App& app, NodeOptions& o, Raw& raw) {
   app.option_defaults()->group("Process");
   app.add_option("--config", raw.config,
-                 "File with one \"flag = value\" per line; the command line overrides it")
+                 "File with one \"flag = value\" per line; the environment and the command line override it")
       ->option_text("FILE");
   app.add_option("--log-level", o.log_level, "trace, debug, info, warn, error or off")
-      ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error", "off"}))
+      ->transform(CLI::IsMember({"trace", "debug", "info", "warn", "error", "off"}, CLI::ignore_case))
+      ->transform([](const std::string& level) { return lower_case(level) == "warning" ? "warn" : level; })
       ->option_text("LEVEL")
       ->capture_default_str();
+  app.add_option("--log-file", o.log_file, "Append the log to this file; SIGHUP reopens it")
+      ->option_text("FILE")
+      ->default_str("standard output");
   add_number(app, "--worker-threads", "N", o.worker_threads, 1u, 64u, "Threads of the actor scheduler");
   add_number(app, "--background-nice", "N", o.background_nice, 0u, 10u,
              "Added to the nice value of compactions, write-back and snapshots");
   app.add_flag("--version", raw.version, "Print the version and exit");
 }
 
-/// One definition of every flag; the config file's lines go through the same one.
+/// One definition of every flag; the environment and the config file's lines go through the same one.
 void define(CLI::App& app, NodeOptions& o, Raw& raw) {
   define_identity(app, o, raw);
   define_clients(app, o);
@@ -170,7 +178,26 @@ void define(CLI::App& app, NodeOptions& o, Raw& raw) {
   define_storage(app, o);
   define_log_retention(app, o);
   define_process(app, o, raw);
-  for (auto* option : app.get_options()) option->take_last();
+  for (auto* option : app.get_options()) {
+    option->take_last();
+    if (const auto type = option->get_type_name(); type.starts_with("UINT") || type.starts_with("INT"))
+      option->transform(plain_decimal);
+  }
+  app.get_option("--id")->transform([&raw](const std::string& text) { return raw.id_text = text; });
+}
+
+/// The flags without their dashes, except those that only print something.
+std::vector<std::string> setting_keys() {
+  CLI::App app;
+  app.set_help_flag();
+  NodeOptions o;
+  Raw raw;
+  define(app, o, raw);
+  std::vector<std::string> keys;
+  for (const auto* option : app.get_options())
+    if (option->get_single_name() != "version")
+      keys.push_back(option->get_single_name());
+  return keys;
 }
 
 const char* kAbout =
@@ -185,6 +212,8 @@ const char* kAbout =
     "  kiwi-node recover       make a sole survivor a cluster of one; may lose writes\n";
 
 const char* kFooter =
+    "A flag can also come from the environment: --max-clients as KIWI_MAX_CLIENTS.\n"
+    "\n"
     "SIZE is a number of bytes with an optional unit: KiB, MiB, GiB (KB, MB and GB\n"
     "mean the same). TIME is a number with a unit: ms, s, m, h or d.\n"
     "\n"
@@ -192,7 +221,7 @@ const char* kFooter =
     "4 storage failure; 5 cannot listen; 70 a bug";
 
 Usage usage_error(const std::string& text) {
-  return {"kiwi-node: " + text + "\nTry kiwi-node --help.\n", kExitUsage};
+  return {"kiwi-node: " + printable(text) + "\nTry kiwi-node --help.\n", kExitUsage};
 }
 
 /// Parses `arguments`; an error's text, or nothing.
@@ -228,6 +257,49 @@ std::string help_text() {
   return app.help();
 }
 
+/// The arguments that `settings` stand for. An error names the setting's line or variable.
+tl::expected<std::vector<std::string>, std::string> arguments_of(const std::vector<Setting>& settings) {
+  std::vector<std::string> all;
+  for (const auto& setting : settings) {
+    // After "--flag=" CLI11 takes the next argument for the value.
+    const auto own = setting.value.empty()
+                         ? std::vector<std::string>{"--" + setting.key, ""}
+                         : std::vector<std::string>{"--" + setting.key + "=" + setting.value};
+    NodeOptions scratch;
+    Raw scratch_raw;
+    if (auto error = parse_into(own, scratch, scratch_raw))
+      return tl::unexpected(setting.where + ": " + *error);
+    all.insert(all.end(), own.begin(), own.end());
+  }
+  return all;
+}
+
+/// Earlier versions kept comments and single quotes in a value, and read 010 as 8. A node that they made
+/// from the same settings must find its directory and be accepted by it.
+void add_former_reading(NodeOptions& o, const Raw& raw, const NodeOptions& command_line,
+                        const std::vector<Setting>& settings) {
+  if (const NodeId id(std::strtoull(raw.id_text.c_str(), nullptr, 0)); id != o.id)
+    o.former_id = id;
+  if (command_line.cluster_token.empty())
+    o.former_cluster_token = former_value(settings, "cluster-token");
+  std::error_code missing;
+  if (const auto dir = former_value(settings, "dir"); dir && command_line.dir.empty() &&
+                                                      std::filesystem::is_directory(*dir, missing) &&
+                                                      !std::filesystem::is_empty(*dir, missing)) {
+    o.dir = *dir;
+    o.dir_is_former = true;
+  }
+}
+
+bool is_inside(const std::string& path, const std::string& directory) {
+  std::error_code unknown;
+  const auto resolved = [&](const std::string& name) {
+    return std::filesystem::weakly_canonical(std::filesystem::absolute(name, unknown), unknown);
+  };
+  const auto relative = resolved(path).lexically_relative(resolved(directory));
+  return !relative.empty() && *relative.begin() != "..";
+}
+
 }  // namespace
 
 tl::expected<std::vector<Member>, std::string> parse_cluster(const std::string& text) {
@@ -236,16 +308,19 @@ tl::expected<std::vector<Member>, std::string> parse_cluster(const std::string& 
   std::set<std::string> addresses;
   for (std::size_t begin = 0; begin <= text.size();) {
     auto end = std::min(text.find(',', begin), text.size());
-    auto part = text.substr(begin, end - begin);
+    auto part = trim_blanks(text.substr(begin, end - begin));
     begin = end + 1;
+    if (part.empty() && end == text.size() && !members.empty())
+      break;  // a comma at the end
     auto equals = part.find('=');
     if (equals == std::string::npos)
       return tl::unexpected("'" + part + "' is not ID=HOST:REDISPORT@RAFTPORT");
     Member m;
-    auto [stop, error] = std::from_chars(part.data(), part.data() + equals, m.id.value);
-    if (error != std::errc{} || stop != part.data() + equals || !m.id)
-      return tl::unexpected("'" + part.substr(0, equals) + "' is not a node id (1 or more)");
-    auto address = parse_address(part.substr(equals + 1));
+    const auto id = trim_blanks(part.substr(0, equals));
+    auto [stop, error] = std::from_chars(id.data(), id.data() + id.size(), m.id.value);
+    if (error != std::errc{} || stop != id.data() + id.size() || !m.id)
+      return tl::unexpected("'" + id + "' is not a node id (1 or more)");
+    auto address = parse_address(trim_blanks(part.substr(equals + 1)));
     if (!address)
       return tl::unexpected(address.error());
     m.address = *address;
@@ -269,32 +344,21 @@ tl::expected<NodeOptions, Usage> parse_options(const std::vector<std::string>& a
   if (raw.version)
     return tl::unexpected(Usage{version_text(), 0});
 
-  // The config file's lines come first, so that the command line wins.
-  std::vector<std::string> all;
-  if (!raw.config.empty()) {
-    auto lines = read_config_file(raw.config);
-    if (!lines)
-      return tl::unexpected(usage_error("--config: " + lines.error()));
-    for (const auto& line : *lines) {
-      auto where = raw.config + ":" + std::to_string(line.number) + ": ";
-      if (line.key == "config" || line.key == "version" || line.key == "help")
-        return tl::unexpected(usage_error(where + "'" + line.key + "' cannot stand in a config file"));
-      NodeOptions scratch;
-      Raw scratch_raw;
-      auto argument = "--" + line.key + "=" + line.value;
-      if (auto error = parse_into({argument}, scratch, scratch_raw))
-        return tl::unexpected(usage_error(where + *error));
-      all.push_back(argument);
-    }
-  }
-  all.insert(all.end(), arguments.begin(), arguments.end());
+  const auto settings = read_settings(setting_keys(), raw.config);
+  if (!settings)
+    return tl::unexpected(usage_error(settings.error()));
+  auto all = arguments_of(*settings);
+  if (!all)
+    return tl::unexpected(usage_error(all.error()));
+  all->insert(all->end(), arguments.begin(), arguments.end());  // the last value of a flag wins
   NodeOptions o;
   raw = {};
-  if (auto error = parse_into(all, o, raw))
+  if (auto error = parse_into(*all, o, raw))
     return tl::unexpected(usage_error(*error));
 
   o.id = NodeId(raw.id);
   o.config = raw.config;
+  add_former_reading(o, raw, first, *settings);
   if (!raw.address.empty())
     o.address = *parse_address(raw.address);
   if (!raw.initial_cluster.empty())
@@ -311,6 +375,8 @@ tl::expected<NodeOptions, Usage> parse_options(const std::vector<std::string>& a
     auto own = std::find_if(o.initial_cluster.begin(), o.initial_cluster.end(),
                             [&](const Member& m) { return m.id == o.id; });
     if (own == o.initial_cluster.end())
+      own = std::ranges::find(o.initial_cluster, o.former_id, &Member::id);
+    if (own == o.initial_cluster.end())
       return tl::unexpected(
           usage_error("--initial-cluster does not list this node, --id " + to_string(o.id)));
     // A node that has a log may have moved since.
@@ -319,6 +385,8 @@ tl::expected<NodeOptions, Usage> parse_options(const std::vector<std::string>& a
       return tl::unexpected(usage_error("--initial-cluster says " + to_string(own->address) + " for node " +
                                         to_string(o.id) + ", --address says " + to_string(*o.address)));
   }
+  if (!o.log_file.empty() && is_inside(o.log_file, o.dir))
+    return tl::unexpected(usage_error("--log-file must be outside the data directory " + o.dir));
   if (o.heartbeat_ms * 2 > o.election_timeout_ms)
     return tl::unexpected(usage_error("--election-timeout-ms must be at least twice --heartbeat-ms"));
   o.tick_ms = std::max(10u, std::min(50u, o.heartbeat_ms));

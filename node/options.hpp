@@ -1,6 +1,6 @@
 #pragma once
 
-// The command line and the config file of kiwi-node.
+// The command line, the environment and the config file of kiwi-node.
 
 #include <cstdint>
 #include <optional>
@@ -21,9 +21,14 @@ struct NodeOptions {
   std::optional<NodeAddress> address;
   std::vector<Member> initial_cluster;
   std::string cluster_token;
-  std::string config;  // the config file; empty: none
-  std::string bind;    // empty: the host of the address
+  // What earlier versions made of the same settings, where that differs: their directories still start.
+  NodeId former_id;
+  std::optional<std::string> former_cluster_token;
+  bool dir_is_former = false;  // `dir` is such a reading, because that directory exists
+  std::string config;          // the config file; empty: none
+  std::string bind;            // empty: the host of the address
   std::string log_level = "info";
+  std::string log_file;  // empty: standard output
   std::uint32_t max_clients = 10'000;
   std::uint64_t max_in_flight_bytes = 8u << 20;  // docs/guarantees.md
   std::uint64_t client_query_buffer_bytes = 256u << 20;
@@ -58,9 +63,10 @@ struct Usage {
   int exit_code = 0;
 };
 
+/// `arguments` override the KIWI_* variables of the environment, and those the config file.
 tl::expected<NodeOptions, Usage> parse_options(const std::vector<std::string>& arguments);
 
-/// "1=HOST:PORT@PORT,2=..."
+/// "1=HOST:PORT@PORT,2=...", with or without blanks between the parts.
 tl::expected<std::vector<Member>, std::string> parse_cluster(const std::string& text);
 
 }  // namespace kiwi

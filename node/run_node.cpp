@@ -3,7 +3,6 @@
 #include "node/run_node.hpp"
 
 #include <pthread.h>
-#include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
@@ -11,7 +10,6 @@
 #include <caf/io/all.hpp>
 #include <chrono>
 #include <csignal>
-#include <cstdio>
 #include <ctime>
 #include <future>
 
@@ -20,12 +18,14 @@
 #include "actors/replica_errors.hpp"
 #include "actors/storage_errors.hpp"
 #include "messages/assert.hpp"
+#include "node/node_log.hpp"
 #include "node/os/background.hpp"
 #include "node/os/descriptors.hpp"
 #include "node/os/heap.hpp"
 #include "node/os/memory_limit.hpp"
 #include "node/os/process.hpp"
 #include "node/os/random_number.hpp"
+#include "node/os/standard_streams.hpp"
 #include "statemachine/redis/redis_machine.hpp"
 #include "storage/snapshot/backup_staging.hpp"
 
@@ -48,14 +48,6 @@ std::uint64_t steady_clock_us() {
   const int done = ::clock_gettime(CLOCK_BOOTTIME, &now);
   KIWI_ASSERT(done == 0, "CLOCK_BOOTTIME is there since Linux 2.6.39");
   return static_cast<std::uint64_t>(now.tv_sec) * 1'000'000 + static_cast<std::uint64_t>(now.tv_nsec) / 1000;
-}
-
-std::shared_ptr<spdlog::logger> make_logger(const std::string& level) {
-  auto log = std::make_shared<spdlog::logger>("kiwi", std::make_shared<spdlog::sinks::stdout_sink_mt>());
-  log->set_pattern("%Y-%m-%dT%H:%M:%S.%e%z level=%l %v");
-  log->set_level(spdlog::level::from_str(level == "warn" ? "warning" : level));
-  log->flush_on(spdlog::level::trace);
-  return log;
 }
 
 /// Buffers of this size, but not the same on every node: all write the same, and would empty theirs in the
@@ -86,6 +78,8 @@ OpenOptions open_options(const NodeOptions& o, rocksdb::Env* env) {
   open.address = o.address;
   open.initial_cluster = o.initial_cluster;
   open.cluster_token = o.cluster_token;
+  open.former_id = o.former_id;
+  open.former_cluster_token = o.former_cluster_token;
   open.new_instance = InstanceId(random_number());
   open.least_free_bytes = kLeastFreeBytes;
   open.log_segment_bytes = memtable_bytes(o);
@@ -174,25 +168,20 @@ int exit_code_of(const caf::error& reason, std::string& text, caf::actor_system&
   return kExitBug;
 }
 
-}  // namespace
-
-int run_node(const NodeOptions& o, const NodeSeams& seams) {
-  auto log = make_logger(o.log_level);
-  // Every thread inherits this mask, so that only main hears the signals.
-  sigset_t signals;
-  sigemptyset(&signals);
-  for (int s : {SIGTERM, SIGINT, SIGUSR1}) sigaddset(&signals, s);
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  std::signal(SIGPIPE, SIG_IGN);
-
+/// Requires that `signals` are blocked.
+int serve(const NodeOptions& o, const NodeSeams& seams, NodeLog& node_log, sigset_t signals) {
+  const auto& log = node_log.logger();
   auto opened = open_replica(open_options(o, seams.env));
   if (!opened) {
     const auto& e = opened.error();
     log->error("event=start_failed kind={} cause=\"{}\"", to_string(e.kind), to_string(e));
-    std::fprintf(stderr, "kiwi-node: cannot use data directory %s: %s\n", o.dir.c_str(), e.cause.c_str());
+    node_log.print_error("kiwi-node: cannot use data directory " + o.dir + ": " + e.cause);
     return e.kind == StorageKind::io || e.kind == StorageKind::no_space ? kExitStorageFailure
                                                                         : kExitBadDataDirectory;
   }
+  if (o.dir_is_former)
+    opened->notes.push_back("an earlier version took the quotes or the comment for a part of the path: " +
+                            o.dir);
   if (auto cleared = storage::remove_stale_backup_staging(seams.env, o.dir); !cleared)
     log->warn("event=backup_staging_not_removed cause=\"{}\"", cleared.error().cause);
   log->info("event=opened dir={} node={} created={} term={} last={} applied={} torn_bytes={}", o.dir,
@@ -226,7 +215,12 @@ int run_node(const NodeOptions& o, const NodeSeams& seams) {
   start.redis.tcp_keepalive_s = o.tcp_keepalive_s;
   start.redis.max_clients = clients_that_fit(o.max_clients, *log);
   start.redis.environment = make_environment(o, opened->identity);
-  start.redis.process = make_process_probe();
+  start.redis.process = [probe = make_process_probe(), &node_log] {
+    auto figures = probe();
+    figures.log_lines_dropped = node_log.dropped();
+    figures.log_lines_suppressed = node_log.suppressed();
+    return figures;
+  };
   start.redis.allocated_bytes = make_heap_probe();
   start.redis.stages = start.replica.stages;
   start.hands_over = true;
@@ -252,6 +246,13 @@ int run_node(const NodeOptions& o, const NodeSeams& seams) {
       const int signal = sigtimedwait(&signals, nullptr, &kLookAround);
       if (signal < 0) {
         return_unused_memory(trim_pace);
+        node_log.report_suppressed();
+        continue;
+      }
+      if (signal == SIGHUP) {
+        node_log.reopen();
+        log->info("event=signal signal={} action=\"{}\"", signal,
+                  o.log_file.empty() ? "none" : "reopen the log file");
         continue;
       }
       if (signal == SIGUSR1) {
@@ -261,6 +262,7 @@ int run_node(const NodeOptions& o, const NodeSeams& seams) {
       }
       if (std::exchange(stopping, true)) {
         log->warn("event=signal signal={} action=\"exit at once\"", signal);
+        node_log.drain(std::chrono::milliseconds(200));
         std::_Exit(128 + signal);
       }
       log->info("event=signal signal={} action=\"stop in order\"", signal);
@@ -270,13 +272,33 @@ int run_node(const NodeOptions& o, const NodeSeams& seams) {
   // What is left to wait for is CAF's own end; a signal must be able to cut that short.
   std::signal(SIGTERM, SIG_DFL);
   std::signal(SIGINT, SIG_DFL);
+  sigdelset(&signals, SIGHUP);
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
   std::string text;
   auto reason = ended.get();
   int code = exit_code_of(reason, text, system);
   if (code != 0)
-    std::fprintf(stderr, "kiwi-node: stopped: %s\n", text.c_str());
+    node_log.print_error("kiwi-node: stopped: " + text);
+  node_log.report_suppressed(RepeatLimit::kWindow);
   log->info("event=stopped exit_code={}", code);
+  return code;
+}
+
+}  // namespace
+
+int run_node(const NodeOptions& o, const NodeSeams& seams) {
+  // Every thread inherits this mask, so that only main hears the signals.
+  sigset_t signals;
+  sigemptyset(&signals);
+  for (int s : {SIGTERM, SIGINT, SIGHUP, SIGUSR1}) sigaddset(&signals, s);
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  const auto node_log = NodeLog::start(o.log_level, o.log_file);
+  if (!node_log) {
+    print_error_within(NodeLog::kPatience, "kiwi-node: --log-file: " + node_log.error());
+    return kExitUsage;
+  }
+  const int code = serve(o, seams, **node_log, signals);
+  (*node_log)->drain();
   return code;
 }
 

@@ -26,7 +26,8 @@ struct NodeSeams {
   std::function<void(caf::actor_system_config&)> config;
 };
 
-/// The exit code of the process (messages/limits.hpp). Takes SIGTERM and SIGINT for itself; call it once.
+/// The exit code of the process (messages/limits.hpp). Takes SIGTERM, SIGINT and SIGHUP for itself; call it
+/// once.
 int run_node(const NodeOptions& options, const NodeSeams& seams = {});
 
 }  // namespace kiwi

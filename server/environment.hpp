@@ -44,6 +44,8 @@ struct ProcessFigures {
   std::uint64_t total_memory_bytes = 0;  // of the machine; 0: not known, not shown
   std::uint64_t cpu_system_us = 0;       // getrusage, all threads
   std::uint64_t cpu_user_us = 0;
+  std::uint64_t log_lines_dropped = 0;     // the log's reader or disk did not take them
+  std::uint64_t log_lines_suppressed = 0;  // repeated warnings
 };
 
 }  // namespace kiwi

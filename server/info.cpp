@@ -94,6 +94,8 @@ void info_stats(const InfoSources& from, InfoText& out) {
   out.add("protocol_errors", totals.protocol_errors);
   if (!from.status.with_stats)
     return;
+  out.add("log_lines_dropped", from.process.log_lines_dropped);
+  out.add("log_lines_suppressed", from.process.log_lines_suppressed);
   const auto& state = from.status.state;
   out.add("expired_keys", state.expired_keys);
   out.add("keyspace_hits", state.keyspace_hits);

@@ -47,13 +47,19 @@ Result<storage::Identity> identity_for_new(const OpenOptions& o) {
   return identity;
 }
 
-Result<void> check_flags(const OpenOptions& o, const storage::Identity& found) {
-  if (o.id && o.id != found.node)
+Result<void> check_flags(const OpenOptions& o, const storage::Identity& found,
+                         std::vector<std::string>& notes) {
+  if (o.id != found.node && o.former_id == found.node)
+    notes.push_back("an earlier version read the id as octal: this is node " + to_string(found.node));
+  else if (o.id && o.id != found.node)
     return mismatch("the data directory " + o.dir + " belongs to node " + to_string(found.node) +
                     ", not to node " + to_string(o.id));
   if (!o.initial_cluster.empty()) {
     auto given = membership_of(o.initial_cluster);
-    if (cluster_id_of(given, o.cluster_token, found.origin) != found.cluster)
+    if (o.former_cluster_token &&
+        cluster_id_of(given, *o.former_cluster_token, found.origin) == found.cluster)
+      notes.push_back("an earlier version took the quotes or the comment for a part of the cluster token");
+    else if (cluster_id_of(given, o.cluster_token, found.origin) != found.cluster)
       return mismatch("the data directory " + o.dir + " was made for the initial cluster " +
                       describe(found.initial_membership) + ", the command line says " + describe(given) +
                       " (the cluster token counts too)" +
@@ -198,7 +204,7 @@ Result<OpenedReplica> open_replica(const OpenOptions& o) {
   if (auto finished = storage::finish_install(o.env, o.dir); !finished)
     return tl::unexpected(finished.error());
   opened.log = std::move(*store);
-  if (auto checked = check_flags(o, recovered.identity); !checked)
+  if (auto checked = check_flags(o, recovered.identity, opened.notes); !checked)
     return tl::unexpected(checked.error());
   opened.identity = recovered.identity;
   opened.bindings = recovered.bindings;

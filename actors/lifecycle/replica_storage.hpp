@@ -28,6 +28,10 @@ struct OpenOptions {
   std::string cluster_token;
   /// By a running node: it stays at `address`, whatever the directory says.
   bool reopening = false;
+  /// What earlier versions made of the same settings, where that differs. An existing directory may have
+  /// these in place of `id` and `cluster_token`; a new one never gets them.
+  NodeId former_id;
+  std::optional<std::string> former_cluster_token;
   InstanceId new_instance;  // drawn by the caller, used only when the directory is made
   MachineFactory make_machine;
   rocksdb::Env* env = nullptr;  // null: the real one

@@ -17,6 +17,7 @@
 #include "node/fault/fault_clock.hpp"
 #include "node/fault/fault_options.hpp"
 #include "node/os/background.hpp"
+#include "node/os/standard_streams.hpp"
 #include "node/run_node.hpp"
 
 namespace kiwi::fault {
@@ -42,6 +43,8 @@ PeerFactory dial_elsewhere(PeerFactory tcp, const FaultOptions& options) {
 }
 
 int run(std::vector<std::string> arguments) {
+  prepare_standard_streams();
+  block_hangup();
   const auto fault = take_fault_options(arguments);
   if (!fault) {
     return print(fault.error());

@@ -61,8 +61,9 @@ def removed_node(_):
             eventually(10.0, f"node {node.id} knows", lambda n=node: n.info()["raft_removed"] == "1")
             reply = node.call("SET", "k", "v")
             expect(str(reply).startswith("CLUSTERDOWN this node was removed"), f"a removed node answered {reply!r}")
-        expect(any(logged(node, f"node {dead.id} was removed from the cluster")
-                   for node in (leader, fifth, sixth)), "nobody refused it by name")
+        eventually(10.0, "somebody refuses it by name",
+                   lambda: any(logged(node, f"node {dead.id} was removed from the cluster")
+                               for node in (leader, fifth, sixth)))
         time.sleep(1.5)
         leader = cluster.wait_leader(among=[leader, fifth, sixth])
         expect_equal(leader.info()["raft_term"], terms, "the term, with two removed nodes about")

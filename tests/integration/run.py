@@ -34,6 +34,8 @@ class Test:
 TESTS = [
     Test("reserved_ports", 60),
     Test("start_stop", 120),
+    Test("surroundings", 300, lane="waits"),
+    Test("typed_settings", 180),
     Test("run_script", 180, in_quick=False),
     Test("protocol", 120),
     Test("oracle_fuzz", 300),

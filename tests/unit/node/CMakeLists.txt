@@ -1,1 +1,12 @@
-kiwi_test(node_test SOURCES os/heap_gauge_test.cpp os/memory_limit_test.cpp os/trim_pace_test.cpp LINK kiwi::memory_limit)
+kiwi_test(node_test
+  SOURCES
+    config_file_test.cpp
+    node_log_test.cpp
+    options_test.cpp
+    os/heap_gauge_test.cpp
+    os/memory_limit_test.cpp
+    os/trim_pace_test.cpp
+    repeat_limit_test.cpp
+    ${PROJECT_SOURCE_DIR}/node/version.cpp
+  LINK kiwi::memory_limit kiwi::node_log kiwi::node_options)
+target_compile_definitions(node_test PRIVATE KIWI_VERSION="${PROJECT_VERSION}")

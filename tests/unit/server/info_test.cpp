@@ -46,7 +46,9 @@ struct FullServer : Server {
                .peak_rss_bytes = 1106,
                .total_memory_bytes = 1107,
                .cpu_system_us = 2'000'011,
-               .cpu_user_us = 1'112};
+               .cpu_user_us = 1'112,
+               .log_lines_dropped = 1113,
+               .log_lines_suppressed = 1114};
     auto& totals = registry->totals();
     totals.rejected_connections = 1201;
     totals.admission_waits = 1291;
@@ -178,6 +180,8 @@ TEST(Info, EveryFigureIsInItsPlace) {
       {"client_query_buffer_limit_disconnections", "1294"},
       {"total_error_replies", "1202"},
       {"protocol_errors", "1205"},
+      {"log_lines_dropped", "1113"},
+      {"log_lines_suppressed", "1114"},
       {"expired_keys", "1603"},
       {"keyspace_hits", "1610"},
       {"keyspace_misses", "1611"},

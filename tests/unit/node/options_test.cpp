@@ -1,0 +1,59 @@
+#include "node/options.hpp"
+
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+
+#include "node/settings.hpp"
+
+namespace kiwi {
+namespace {
+
+NodeOptions options_of(const std::vector<std::string>& arguments) {
+  const auto options = parse_options(arguments);
+  EXPECT_TRUE(options) << options.error().text;
+  return options.value_or(NodeOptions{});
+}
+
+TEST(Options, NumbersAreDecimal) {
+  for (const char* text : {"1500", "01500", "+001500", "1,500", "1_500", "0x5dc"})
+    EXPECT_EQ(options_of({"--max-clients", text}).max_clients, 1500u) << text;
+  EXPECT_EQ(options_of({"--background-nice", "00"}).background_nice, 0u);
+  EXPECT_EQ(options_of({"--cache", "010MB"}).cache_bytes, 10u << 20);
+  EXPECT_EQ(options_of({"--log-keep-age", "09s"}).log_keep_age_ms, 9000u);
+  EXPECT_EQ(options_of({"--cluster-token", "007"}).cluster_token, "007");
+  for (const char* text : {"1.500", "1,5", "15,00", ",500", "0,500", "-1", "1e3", ""})
+    EXPECT_FALSE(parse_options({"--max-clients", text})) << text;
+}
+
+TEST(Options, SizesAndTimesTakeFractions) {
+  for (const char* text : {"0.5GB", ".5g", "0.50 GiB", "512.0MB", "00.5GB"})
+    EXPECT_EQ(options_of({"--cache", text}).cache_bytes, 512u << 20) << text;
+  EXPECT_EQ(options_of({"--log-keep-age", "1.1s"}).log_keep_age_ms, 1100u);
+  for (const char* text :
+       {"0,5GB", "1,500MB", "1.2.3GB", ".GB", "0.5", "0.5 ", "0.5XB", "1.5e3GB", "-0.5GB", "99.5EB"})
+    EXPECT_FALSE(parse_options({"--disk-reserve", text})) << text;
+}
+
+TEST(Options, ChoicesTakeAnyLetterCase) {
+  EXPECT_EQ(options_of({"--log-level", "WARN"}).log_level, "warn");
+  EXPECT_EQ(options_of({"--log-level", "Warning"}).log_level, "warn");
+  EXPECT_EQ(options_of({"--read-mode", "Lease"}).read_mode, "lease");
+}
+
+TEST(Options, TheMemberListTakesBlanks) {
+  EXPECT_EQ(parse_cluster(" 1 = a:1@2 , 2 =b:1@2, ").value(), parse_cluster("1=a:1@2,2=b:1@2").value());
+  for (const char* text : {"", ",", "1=a:1@2,,2=b:1@2", "1 2=a:1@2"})
+    EXPECT_FALSE(parse_cluster(text)) << text;
+}
+
+TEST(Options, AServiceAddressFromKubernetesIsNoPort) {
+  ::setenv("KIWI_HTTP_PORT", "tcp://127.0.0.1:80", 1);
+  EXPECT_TRUE(read_settings({"http-port"}, "")->empty());
+  ::setenv("KIWI_HTTP_PORT", "80\n", 1);
+  EXPECT_EQ(read_settings({"http-port"}, "")->at(0).value, "80");
+  ::unsetenv("KIWI_HTTP_PORT");
+}
+
+}  // namespace
+}  // namespace kiwi
