@@ -18,7 +18,7 @@ namespace {
 /// Logs so many lines to standard error that the writer cannot be done at once.
 void log_a_burst() {
   ::dup2(STDERR_FILENO, STDOUT_FILENO);
-  const auto& log = *NodeLog::start("info", "");
+  const auto* log = NodeLog::start("info", "").value();
   for (int i = 0; i < 500; ++i) log->logger()->info("event=line number={}", i);
   log->logger()->error("event=last text=\"{}\"", "two\nlines");
 }
