@@ -54,7 +54,8 @@ def typed_files_mean_what_the_clean_one_does(_):
             wanted = in_effect(node)
         typed = [(["cluster-token = north  # site one", "max-clients = 0300"], "\n", "utf-8"),
                  (["cluster-token = 'north'", "max_clients = 300 # enough", "log-level = WARN"], "\r\n", "utf-8-sig"),
-                 (["MAX-CLIENTS 300", "disk-reserve = 0.0625GB", f"initial-cluster = 1 = {node.address}"], "\r", "utf-8"),
+                 (["MAX-CLIENTS 300", "disk-reserve = 0.0625GB", f"initial-cluster = 1 = {node.address}"],
+                  "\r", "utf-8"),
                  ([], "\r\n", "utf-16")]
         for number, (lines, end, encoding) in enumerate(typed):
             node.dir += str(number)  # a new directory, so that the token makes the cluster id
