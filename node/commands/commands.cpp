@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "node/commands/run.hpp"
+#include "node/flag_values.hpp"
 #include "node/help_format.hpp"
 
 namespace kiwi {
@@ -35,7 +36,7 @@ void define_backup(CLI::App& app, BackupArguments& a) {
   sub->add_option("--address", a.address, "Where the running node is reached (default: what DATADIR says)")
       ->option_text("HOST:REDISPORT");
   sub->add_option("--rate", a.rate_bytes, "Rate limit in bytes per second, such as 50MiB; 0 for none")
-      ->transform(CLI::AsSizeValue(false))
+      ->transform(with_fractions(CLI::AsSizeValue(false)))
       ->option_text("SIZE")
       ->default_str("0");
   sub->footer(kExitCodes);
@@ -48,7 +49,11 @@ void define_restore(CLI::App& app, RestoreArguments& a) {
   sub->add_option("--dir", a.dir, "Data directory to create; must not exist, or be empty")
       ->required()
       ->option_text("DATADIR");
-  sub->add_option("--id", a.id, "The node's id")->required()->check(CLI::PositiveNumber)->option_text("N");
+  sub->add_option("--id", a.id, "The node's id")
+      ->required()
+      ->transform(plain_decimal)
+      ->check(CLI::PositiveNumber)
+      ->option_text("N");
   sub->add_option("--address", a.address, "Where clients and other nodes reach the node")
       ->required()
       ->option_text("HOST:REDISPORT@RAFTPORT");
