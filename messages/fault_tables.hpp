@@ -76,6 +76,7 @@ struct MutantRow {
   X(snapshot_file_unsynced,      "K43", "a received file of a snapshot is installed without having been synced")                \
   X(reserve_ignored,             "K50", "writes go on although the disks are nearly full")                                     \
   X(scrub_believes,              "K51", "the scrub takes every checksum for right")                                          \
+  X(io_error_as_corruption,      "K52", "a table that cannot be read while a snapshot is built is taken for corrupt") \
   X(only_old_half_counted,       "K60", "in a joint membership the new voters' majority is not needed")             \
   X(only_new_half_counted,       "K61", "in a joint membership the old voters' majority is not needed")             \
   X(promoted_unlevel,            "K62", "a learner becomes a voter before it has caught up")                        \

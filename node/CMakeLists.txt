@@ -6,6 +6,7 @@ kiwi_library(node_log SOURCES node_log.cpp os/log_output.cpp os/standard_streams
 find_package(nlohmann_json 3.11 REQUIRED)
 kiwi_library(node_commands
   SOURCES
+    commands/as_owner.cpp
     commands/backup.cpp
     commands/commands.cpp
     commands/inspect.cpp

@@ -70,7 +70,7 @@ std::uint64_t unwritten_bytes(const NodeOptions& o, std::uint64_t cache_bytes) {
 /// The data goes to the disk once in so many times --log-keep.
 constexpr std::uint64_t kFlushDistance = 4;
 
-OpenOptions open_options(const NodeOptions& o, rocksdb::Env* env) {
+OpenOptions open_options(const NodeOptions& o, rocksdb::Env* env, int sst_files) {
   OpenOptions open;
   open.env = env;
   open.dir = o.dir;
@@ -84,12 +84,13 @@ OpenOptions open_options(const NodeOptions& o, rocksdb::Env* env) {
   open.least_free_bytes = kLeastFreeBytes;
   open.log_segment_bytes = memtable_bytes(o);
   const auto cached = o.cache_bytes != 0 ? o.cache_bytes : default_cache_bytes(memory_limit_bytes());
-  open.make_machine = [env, cached, unwritten = unwritten_bytes(o, cached), memtable = memtable_bytes(o)](
-                          const std::string& dir,
-                          const Membership& initial) -> Result<std::unique_ptr<StateMachine>> {
+  open.make_machine =
+      [env, sst_files, cached, unwritten = unwritten_bytes(o, cached), memtable = memtable_bytes(o)](
+          const std::string& dir, const Membership& initial) -> Result<std::unique_ptr<StateMachine>> {
     RedisMachineOptions options;
     options.env = env;
     options.dir = dir;
+    options.max_open_files = sst_files;
     options.unwritten_bytes = unwritten;
     options.write_buffer_bytes = std::min(memtable, options.write_buffer_bytes);
     options.key_memory_bytes = cached / 4;
@@ -171,7 +172,8 @@ int exit_code_of(const caf::error& reason, std::string& text, caf::actor_system&
 /// Requires that `signals` are blocked.
 int serve(const NodeOptions& o, const NodeSeams& seams, NodeLog& node_log, sigset_t signals) {
   const auto& log = node_log.logger();
-  auto opened = open_replica(open_options(o, seams.env));
+  const auto descriptors = share_descriptors(o.max_clients, *log);
+  auto opened = open_replica(open_options(o, seams.env, descriptors.sst_files));
   if (!opened) {
     const auto& e = opened.error();
     log->error("event=start_failed kind={} cause=\"{}\"", to_string(e.kind), to_string(e));
@@ -182,6 +184,9 @@ int serve(const NodeOptions& o, const NodeSeams& seams, NodeLog& node_log, sigse
   if (o.dir_is_former)
     opened->notes.push_back("an earlier version took the quotes or the comment for a part of the path: " +
                             o.dir);
+  // Version 0.1.0's backup, run by root, leaves this folder to root. It is empty then, and made again.
+  if (const auto snapshots = o.dir + "/snapshots"; ::access(snapshots.c_str(), W_OK) != 0)
+    ::rmdir(snapshots.c_str());
   if (auto cleared = storage::remove_stale_backup_staging(seams.env, o.dir); !cleared)
     log->warn("event=backup_staging_not_removed cause=\"{}\"", cleared.error().cause);
   log->info("event=opened dir={} node={} created={} term={} last={} applied={} torn_bytes={}", o.dir,
@@ -213,7 +218,7 @@ int serve(const NodeOptions& o, const NodeSeams& seams, NodeLog& node_log, sigse
   start.redis.max_total_backlog_bytes = o.total_query_buffer_bytes;
   start.redis.idle_timeout_s = o.idle_timeout_s;
   start.redis.tcp_keepalive_s = o.tcp_keepalive_s;
-  start.redis.max_clients = clients_that_fit(o.max_clients, *log);
+  start.redis.max_clients = descriptors.clients;
   start.redis.environment = make_environment(o, opened->identity);
   start.redis.process = [probe = make_process_probe(), &node_log] {
     auto figures = probe();
@@ -224,8 +229,9 @@ int serve(const NodeOptions& o, const NodeSeams& seams, NodeLog& node_log, sigse
   start.redis.allocated_bytes = make_heap_probe();
   start.redis.stages = start.replica.stages;
   start.hands_over = true;
-  start.reopen = [o, env = seams.env, address = opened->identity.address]() -> Result<OpenedReplica> {
-    auto again = open_options(o, env);
+  start.reopen = [o, env = seams.env, descriptors,
+                  address = opened->identity.address]() -> Result<OpenedReplica> {
+    auto again = open_options(o, env, descriptors.sst_files);
     again.address = address;
     again.reopening = true;
     again.least_free_bytes = std::max(o.disk_reserve_bytes / 2, kLeastFreeBytes);

@@ -290,8 +290,9 @@ void Core::handle(NodeId from, const VoteRequest& m) {
   const bool log_is_enough = m.last_log_id >= log_.last() ||
                              (m.pre_vote ? KIWI_MUTANT(pre_vote_ignores_log) : KIWI_MUTANT(vote_ignores_log));
   const bool too_early = !m.transfer && (hears_leader() || promised());
-  // Every majority that could need this candidate has the entry without it, and so a newer log.
-  if (memberships_.at(commit_).was_removed(from)) {
+  // Every majority that could need this candidate has the entry without it, and so a newer log. The newest
+  // membership counts, too: see removed().
+  if (memberships_.at(commit_).was_removed(from) && membership().was_removed(from)) {
     answer.term = vote_.term;
     answer.removed = true;
     send(from, answer);

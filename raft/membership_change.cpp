@@ -275,7 +275,12 @@ void Core::note_leaving() {
 
 // --- Removed
 
-bool Core::removed() const { return told_removed_ || memberships_.at(commit_).was_removed(options_.id); }
+/// Within one cluster every later membership lists a removed id, too. The founding entry of a restored or
+/// recovered cluster does not, and ends the old cluster's removals before it is committed.
+bool Core::removed() const {
+  return told_removed_ ||
+         (memberships_.at(commit_).was_removed(options_.id) && membership().was_removed(options_.id));
+}
 
 void Core::told_removed() {
   if (told_removed_ || role_ == Role::leader)

@@ -10,6 +10,7 @@ kiwi_library(storage
     fs/direct_wal_file.cpp
     fs/disk_space.cpp
     log/entry_census.cpp
+    snapshot/in_place.cpp
     db/info_log.cpp
     db/kept_table.cpp
     db/job_pace.cpp

@@ -14,6 +14,7 @@
 #include "actors/peers/peer_server.hpp"
 #include "actors/storage_errors.hpp"
 #include "messages/fault_points.hpp"
+#include "storage/fs/storage_status.hpp"
 
 namespace kiwi {
 namespace {
@@ -423,7 +424,7 @@ bool comes_back(const caf::error& reason) {
   if (!is_storage(reason))
     return false;
   const auto error = storage_error_of(reason, StorageSubject::log, StorageVerb::write);
-  return error.kind == StorageKind::no_space ||
+  return error.kind == StorageKind::no_space || storage::lacks_descriptors(error) ||
          (error.kind == StorageKind::corruption && error.subject == StorageSubject::state_machine);
 }
 

@@ -109,6 +109,14 @@ Result<void> resume_install(const OpenOptions& o, OpenedReplica& opened, storage
   return {};
 }
 
+/// Neither the log nor another member could make the data again.
+bool has_only_copy(const storage::Recovered& log) {
+  const auto& newest = !log.memberships.empty() ? log.memberships.back().second
+                       : log.base_membership    ? log.base_membership->second
+                                                : log.identity.initial_membership;
+  return log.purged.index && newest.members.size() == 1 && newest.contains(log.identity.node);
+}
+
 /// Sets the damaged data aside and makes an empty state.
 Result<std::unique_ptr<StateMachine>> start_without_data(const OpenOptions& o, OpenedReplica& opened,
                                                          const StorageError& damage) {
@@ -183,8 +191,12 @@ Result<OpenedReplica> open_replica(const OpenOptions& o) {
   } else if (machine.error().kind == StorageKind::corruption && !opened.created) {
     // How far the log must reach cannot be known then; that it is whole otherwise is seen before the data is
     // given up.
-    const auto damage = machine.error();
+    auto damage = machine.error();
     store = storage::LogStore::open(log, recovered);
+    if (store && has_only_copy(recovered)) {
+      damage.cause += "; it is the only copy of the data and stays where it is (see docs/recovery.md)";
+      return tl::unexpected(std::move(damage));
+    }
     // An install that was under way ends first: the log follows it, and its intent would look for its data.
     if (auto finished = store ? storage::finish_install(o.env, o.dir) : Result<void>{}; !finished)
       return tl::unexpected(finished.error());

@@ -66,7 +66,8 @@ struct OpenedReplica {
 /// missing is made anew: then restored.applied is 0/0. If the log begins at 1 (restored.purged is 0/0), all
 /// is applied again. If not, restored.applied lies below restored.purged: the node may vote, append and
 /// acknowledge, for its log is whole, but it must not apply anything, nor lead, before it has installed a
-/// snapshot of at least restored.purged.
+/// snapshot of at least restored.purged. The only member of a cluster gets no snapshot, so its damaged data
+/// stays, and is the error.
 ///
 /// A flag that contradicts what the directory says is
 /// StorageKind::mismatch with both values in the text. A new address is accepted if the membership has it,

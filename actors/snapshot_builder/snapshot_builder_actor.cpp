@@ -148,8 +148,9 @@ void SnapshotBuilderState::conclude(Result<void> outcome) {
   bool usable = true;
   if (outcome) {
     outcome = builder->check_received(incoming.manifest().meta, incoming.folder());
-    usable = outcome.has_value();
-    if (!usable && outcome.error().kind != StorageKind::io) {
+    // An I/O error says nothing against the files: the next offer finds them here.
+    usable = outcome || outcome.error().kind == StorageKind::io;
+    if (!usable) {
       useless = receiver->id();
       useless_until_ms = now_ms() + kUselessMs;
     }

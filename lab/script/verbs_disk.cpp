@@ -14,10 +14,14 @@ constexpr ValueSpec kCall{.name = "call",
                           .summary = "which calls are meant"};
 constexpr ValueSpec kFile{.name = "file", .type = file_class, .fallback = "any", .summary = "of which files"};
 constexpr ValueSpec kWhich{.name = "file", .type = file_class, .required = true, .summary = "of which files"};
-constexpr ValueSpec kFail[] = {kCall,
+constexpr ValueSpec kFail[] = {{.name = "call",
+                                .type = choice,
+                                .choices = "any|open|read|write|sync|sync-dir|create|rename|remove",
+                                .required = true,
+                                .summary = "which calls are meant"},
                                {.name = "error",
                                 .type = choice,
-                                .choices = "eio|enospc|short",
+                                .choices = "eio|enospc|emfile|short",
                                 .fallback = "eio",
                                 .summary = "what they return"}};
 constexpr ValueSpec kFailOptions[] = {
@@ -69,7 +73,10 @@ constexpr VerbRow kRows[] = {
      .summary = "calls on files return an error",
      .help =
          "A sync that fails leaves its data in the page cache, marked clean, as real file systems do. "
-         "`short` is for reads and writes: a read gives half of the bytes, a write writes half and fails.",
+         "`short` is for reads and writes: a read gives half of the bytes, a write writes half and fails. "
+         "`open` is the opening of a file or directory that exists, and `any` includes it only with "
+         "`emfile`, "
+         "which is for opens and creates.",
      .example = "fail leader sync eio file=log nth=3 count=1"},
     {.name = "slow",
      .group = "disk",

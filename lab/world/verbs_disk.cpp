@@ -145,8 +145,11 @@ tl::expected<bool, std::string> World::Impl::disk_verb(SimNode& n, const script:
     const auto error = action.words.size() > 1 ? action.words[1] : std::string("eio");
     if (error == "short" && fault.op != DiskOp::read && fault.op != DiskOp::append)
       return tl::unexpected(std::string("only a read or a write can be short"));
+    if (error == "emfile" && fault.op && fault.op != DiskOp::open && fault.op != DiskOp::create)
+      return tl::unexpected(std::string("only an open or a create can lack a descriptor"));
     // A sync that fails leaves its data in the page cache, marked clean.
-    fault.kind = error == "enospc" ? FaultKind::full
+    fault.kind = error == "enospc"   ? FaultKind::full
+                 : error == "emfile" ? FaultKind::no_descriptors
                  : error == "short"
                      ? (fault.op == DiskOp::read ? FaultKind::short_read : FaultKind::short_write)
                  : fault.op == DiskOp::sync ? FaultKind::sync_drops

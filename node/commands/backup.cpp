@@ -1,10 +1,13 @@
 // kiwi-node backup --dir DIR --to FOLDER
 
+#include <unistd.h>
+
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <thread>
 
+#include "node/commands/as_owner.hpp"
 #include "node/commands/progress.hpp"
 #include "node/commands/redis_call.hpp"
 #include "node/commands/run.hpp"
@@ -160,12 +163,20 @@ CommandResult<int> backup_running(const BackupArguments& a) {
   const auto place = place_of(a);
   if (!place)
     return tl::unexpected(place.error());
+  auto owner = AsOwner::of(a.dir);
+  if (!owner)
+    return tl::unexpected(owner.error());
+  if (::access((a.dir + "/LOCK").c_str(), W_OK) != 0)
+    return command_failed(
+        kExitStorageFailure,
+        "the node of " + a.dir + " runs as another user; run backup as that user, or as root");
   const auto staging = storage::BackupStaging::make(nullptr, a.dir);
   if (!staging)
     return command_failed(staging.error());
   const auto id = stage_snapshot(a, *place, **staging);
   if (!id)
     return tl::unexpected(id.error());
+  owner->reset();  // the backup belongs to who asked for it
   Source source{(*staging)->files(), {}, *id};
   const auto names = storage::snapshot_files(nullptr)->list(source.folder);
   if (!names)
@@ -197,8 +208,9 @@ CommandResult<int> backup_stopped(const BackupArguments& a) {
   const auto kept = StoppedDirectory::take(a.dir);
   if (!kept)
     return tl::unexpected(kept.error());
-  if (const auto cleared = storage::remove_stale_backup_staging(nullptr, a.dir); !cleared)
-    return command_failed(cleared.error());
+  if (const auto owner = AsOwner::of(a.dir); owner)
+    if (const auto cleared = storage::remove_stale_backup_staging(nullptr, a.dir); !cleared)
+      return command_failed(cleared.error());
   const auto pending = storage::pending_install(nullptr, a.dir);
   if (!pending)
     return command_failed(pending.error());
@@ -224,7 +236,12 @@ CommandResult<int> run_backup(const BackupArguments& arguments) {
   if (!fs::is_directory(arguments.dir, ignored))
     return command_failed(kExitBadDataDirectory, arguments.dir + " is not a directory");
   // Before the node is asked for anything.
-  if (fs::exists(arguments.to, ignored) && !fs::is_empty(arguments.to, ignored))
+  if (fs::exists(arguments.to, ignored) && !fs::is_directory(arguments.to, ignored))
+    return command_failed(kExitBadDataDirectory, arguments.to + " is not an empty folder");
+  const auto there = storage::snapshot_files(nullptr)->list(arguments.to);
+  if (!there)
+    return command_failed(there.error());
+  if (!there->files.empty() || !there->folders.empty())
     return command_failed(kExitBadDataDirectory, arguments.to + " is not an empty folder");
   return in_use(arguments.dir) ? backup_running(arguments) : backup_stopped(arguments);
 }

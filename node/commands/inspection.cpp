@@ -33,7 +33,12 @@ std::string data_folder_of(const std::string& dir, const std::optional<SnapshotM
 
 std::vector<AsideFolder> folders_aside(const std::string& dir) {
   std::vector<AsideFolder> found;
-  for (const auto& entry : fs::directory_iterator(dir)) {
+  std::vector<fs::directory_entry> entries;
+  std::error_code ignored;
+  // A data folder that cannot be renamed holds them itself.
+  for (const auto& parent : {dir, storage::data_folder(dir)})
+    entries.insert(entries.end(), fs::directory_iterator(parent, ignored), {});
+  for (const auto& entry : entries) {
     const auto name = entry.path().filename().string();
     if (!name.starts_with(storage::kDamagedDataPrefix) && name != "data.old")
       continue;
@@ -71,8 +76,11 @@ void compare(Inspection& i) {
                                 ", and the intent says " + to_string(pending.last_log_id)});
   }
   const auto purged = i.log.state ? i.log.state->purged.index : Index();
-  const std::string fate = purged ? "the next start sets it aside and waits for a snapshot from its peers"
-                                  : "the next start sets it aside and applies the log from its beginning";
+  const bool alone =
+      i.membership.members.size() == 1 && i.log.identity && i.membership.contains(i.log.identity->node);
+  const std::string fate = !purged ? "the next start sets it aside and applies the log from its beginning"
+                           : alone ? "it is the only copy, so the node leaves it where it is"
+                                   : "the next start sets it aside and waits for a snapshot from its peers";
   if (storage::has_damage(i.data.findings) && i.log.recovered)
     note(i, "damaged data database", i.data_folder, fate);
   else if (!i.data.there && i.log.there)
@@ -107,7 +115,9 @@ bool Inspection::torn() const {
                      [](const auto& f) { return f.kind == FindingKind::torn; });
 }
 
-int Inspection::exit_code() const { return damaged() ? kExitDamaged : torn() ? kExitTornWrite : 0; }
+int Inspection::exit_code() const {
+  return damaged() ? kExitDamaged : unreadable() ? kExitStorageFailure : torn() ? kExitTornWrite : 0;
+}
 
 Inspection inspect_directory(const std::string& dir) {
   Inspection i;

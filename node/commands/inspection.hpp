@@ -35,8 +35,9 @@ struct Inspection {
   LogId membership_id;
 
   bool damaged() const { return storage::has_damage(findings); }
+  bool unreadable() const { return storage::first_unreadable(findings) != nullptr; }
   bool torn() const;
-  /// 0, kExitDamaged or kExitTornWrite.
+  /// 0, kExitDamaged, kExitStorageFailure or kExitTornWrite.
   int exit_code() const;
 };
 

@@ -40,6 +40,8 @@ std::string verdict(const Inspection& i) {
   }
   if (damage > 0)
     return "DAMAGED, " + std::to_string(damage) + (damage == 1 ? " place" : " places");
+  if (i.unreadable())
+    return "UNREADABLE, not everything could be checked; no corruption was found";
   if (torn > 0)
     return "whole, but the newest write is torn or damaged; the next start cuts it";
   return "whole, all checksums are right";
@@ -184,7 +186,7 @@ std::string inspection_json(const Inspection& i) {
   for (const auto& f : i.findings)
     j["findings"].push_back(
         {{"kind", storage::to_string(f.kind)}, {"what", f.what}, {"where", f.where}, {"why", f.why}});
-  j["verdict"] = i.damaged() ? "damaged" : i.torn() ? "torn" : "whole";
+  j["verdict"] = i.damaged() ? "damaged" : i.unreadable() ? "unreadable" : i.torn() ? "torn" : "whole";
   return dump(j);
 }
 

@@ -11,6 +11,7 @@
 #include "actors/lifecycle/replica_storage.hpp"
 #include "messages/cluster_id.hpp"
 #include "messages/hex.hpp"
+#include "node/commands/as_owner.hpp"
 #include "node/commands/inspection.hpp"
 #include "node/commands/run.hpp"
 #include "node/commands/stopped_directory.hpp"
@@ -23,6 +24,8 @@ namespace {
 
 /// Whether what lies here is enough to go on alone.
 CommandResult<void> refuse_hurt(const Inspection& i) {
+  if (i.unreadable())
+    return command_failed(kExitStorageFailure, inspection_text(i) + "kiwi-node: not all files could be read");
   if (!i.log.recovered || !i.log.identity || i.snapshots.pending)
     return command_failed(
         i.damaged() ? kExitDamaged : kExitBadDataDirectory,
@@ -111,6 +114,10 @@ CommandResult<storage::Identity> become_alone(const std::string& dir) {
 CommandResult<int> run_recover(const RecoverArguments& a) {
   if (!a.sole_survivor)
     return command_failed(kExitUsage, "recover needs --unsafe-sole-survivor: it is the only way it knows");
+  // Before RocksDB starts its threads, which make files, too.
+  const auto owner = AsOwner::of(a.dir);
+  if (!owner)
+    return tl::unexpected(owner.error());
   {
     const auto kept = StoppedDirectory::take(a.dir);
     if (!kept)

@@ -5,6 +5,7 @@
 
 #include "actors/snapshot_builder/snapshot_manifest_check.hpp"
 #include "messages/cluster_id.hpp"
+#include "node/commands/as_owner.hpp"
 #include "node/commands/inspection.hpp"
 #include "node/commands/progress.hpp"
 #include "node/commands/run.hpp"
@@ -59,6 +60,9 @@ void tell(const RestoreArguments& a, const SnapshotManifest& manifest, const sto
 }  // namespace
 
 CommandResult<int> run_restore(const RestoreArguments& a) {
+  const auto owner = AsOwner::of(a.dir);
+  if (!owner)
+    return tl::unexpected(owner.error());
   const auto manifest = read_backup(nullptr, a.from);
   if (!manifest)
     return command_failed(manifest.error());

@@ -129,8 +129,12 @@ tl::expected<std::string, std::string> DiskControl::command(const Words& words) 
     if (half && fault.op != sim::DiskOp::read && fault.op != sim::DiskOp::append) {
       return wrong("only a read or a write can be short");
     }
+    if (word(2) == "emfile" && fault.op && fault.op != sim::DiskOp::open && fault.op != sim::DiskOp::create) {
+      return wrong("only an open or a create can lack a descriptor");
+    }
     // A sync that fails leaves its data in the page cache, marked clean.
-    fault.kind = word(2) == "enospc" ? FaultKind::full
+    fault.kind = word(2) == "enospc"   ? FaultKind::full
+                 : word(2) == "emfile" ? FaultKind::no_descriptors
                  : half ? (fault.op == sim::DiskOp::read ? FaultKind::short_read : FaultKind::short_write)
                  : fault.op == sim::DiskOp::sync ? FaultKind::sync_drops
                                                  : FaultKind::error;

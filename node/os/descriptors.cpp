@@ -5,24 +5,40 @@
 
 #include <algorithm>
 
-namespace kiwi {
+#include "messages/limits.hpp"
 
-std::uint32_t clients_that_fit(std::uint32_t wanted, spdlog::logger& log) {
+namespace kiwi {
+namespace {
+
+/// SST files get this many before clients get any, but no more than half of what both share.
+constexpr rlim_t kSstFilesFirst = 448;
+/// However low the limit is. RocksDB takes no smaller number of files.
+constexpr rlim_t kLeastSstFiles = 20;
+constexpr rlim_t kLeastClients = 16;
+
+/// The soft limit afterwards.
+rlim_t raise_open_files_limit(rlim_t wanted) {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0)
     return wanted;
-  const rlim_t needed = wanted + kReservedDescriptors;
-  if (limit.rlim_cur < needed) {
-    limit.rlim_cur = limit.rlim_max == RLIM_INFINITY ? needed : std::min<rlim_t>(limit.rlim_max, needed);
-    ::setrlimit(RLIMIT_NOFILE, &limit);
-    ::getrlimit(RLIMIT_NOFILE, &limit);
-  }
-  if (limit.rlim_cur >= needed)
-    return wanted;
-  auto fit = limit.rlim_cur > kReservedDescriptors ? limit.rlim_cur - kReservedDescriptors : 16;
-  log.warn("event=max_clients_lowered wanted={} allowed={} open_files_limit={} reserved={}", wanted, fit,
-           limit.rlim_cur, kReservedDescriptors);
-  return static_cast<std::uint32_t>(fit);
+  const rlimit raised{std::min(limit.rlim_max, wanted), limit.rlim_max};
+  return raised.rlim_cur > limit.rlim_cur && ::setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur
+                                                                                      : limit.rlim_cur;
+}
+
+}  // namespace
+
+DescriptorShares share_descriptors(std::uint32_t wanted_clients, spdlog::logger& log) {
+  const rlim_t limit = raise_open_files_limit(wanted_clients + kMaxSnapshotFiles + kReservedDescriptors);
+  const rlim_t shared =
+      std::max<rlim_t>(limit, kReservedDescriptors + kLeastSstFiles + kLeastClients) - kReservedDescriptors;
+  const rlim_t first = std::clamp(shared / 2, kLeastSstFiles, kSstFilesFirst);
+  const rlim_t clients = std::min<rlim_t>(wanted_clients, shared - first);
+  if (clients < wanted_clients)
+    log.warn("event=max_clients_lowered wanted={} allowed={} open_files_limit={} reserved={}", wanted_clients,
+             clients, limit, kReservedDescriptors + first);
+  return {static_cast<std::uint32_t>(clients),
+          static_cast<int>(std::min<rlim_t>(shared - clients, kMaxSnapshotFiles))};
 }
 
 }  // namespace kiwi

@@ -1,5 +1,7 @@
 #pragma once
 
+// How the limit on open files is divided, so that neither clients nor SST files can take what the rest needs.
+
 #include <cstdint>
 
 namespace spdlog {
@@ -8,12 +10,17 @@ class logger;
 
 namespace kiwi {
 
-/// Descriptors that are not for clients: the data database (256 open tables), a second one for a
-/// snapshot (as many), segments, files on their way out (storage/fs/stepwise_removal.hpp), peers, logs.
-inline constexpr std::uint64_t kReservedDescriptors = 672;
+/// For neither of the two: peers, log segments, files being written or removed
+/// (storage/fs/stepwise_removal.hpp), and snapshots, which open a database read-only.
+inline constexpr std::uint64_t kReservedDescriptors = 224;
 
-/// Raises the soft limit of open files as far as needed and allowed. Answers how many clients fit: `wanted`,
-/// or less with a warning, so that clients alone can never take the descriptors that the databases need.
-std::uint32_t clients_that_fit(std::uint32_t wanted, spdlog::logger& log);
+struct DescriptorShares {
+  std::uint32_t clients = 0;
+  int sst_files = 0;
+};
+
+/// Raises the soft limit as far as it is of use and allowed, and divides it. SST files get what the clients
+/// leave. Where that would be too little, fewer clients fit than are wanted, with a warning.
+DescriptorShares share_descriptors(std::uint32_t wanted_clients, spdlog::logger& log);
 
 }  // namespace kiwi

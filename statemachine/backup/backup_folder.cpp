@@ -48,11 +48,12 @@ Result<SnapshotFile> copy_file(storage::SnapshotFiles& files, const std::string&
   return SnapshotFile{name, bytes, hasher.hash().low, hasher.hash().high};
 }
 
-/// The first damage as an error.
+/// The first damage or I/O error as an error.
 Result<void> whole(const DataReport& report) {
   for (const auto& f : report.findings)
     if (f.kind != storage::FindingKind::note)
-      return failed(StorageKind::corruption, f.what + ", " + f.where + ": " + f.why);
+      return failed(f.kind == storage::FindingKind::unreadable ? StorageKind::io : StorageKind::corruption,
+                    f.what + ", " + f.where + ": " + f.why);
   if (!report.there || !report.state)
     return failed(StorageKind::corruption, "the files hold no data database");
   return {};

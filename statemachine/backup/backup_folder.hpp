@@ -35,7 +35,8 @@ Result<BackupMade> write_backup(rocksdb::Env* env, const std::string& from, std:
 /// The files that the database in `folder`, which nobody has open, consists of.
 Result<std::vector<std::string>> live_files_of(rocksdb::Env* env, const std::string& folder);
 
-/// The manifest of a finished backup; mismatch when `folder` holds none, corruption when it cannot be read.
+/// The manifest of a finished backup; mismatch when `folder` holds none, corruption when it cannot be
+/// decoded.
 Result<SnapshotManifest> read_backup(rocksdb::Env* env, const std::string& folder);
 
 /// Copies the backup to `data`, made anew, durably, every file compared with the manifest and the state with

@@ -39,8 +39,6 @@ class Verifier {
       : env_(storage::env_or_real(env)), folder_(folder), piece_(piece) {
     options_.dir = folder;
     options_.env = &env_;
-    if ((without_tail_ = storage::with_torn_tail_hidden(env_, folder)))
-      options_.env = without_tail_.get();
   }
 
   DataReport run() {
@@ -48,7 +46,8 @@ class Verifier {
       return std::move(report_);
     if (auto found = storage::verify_database_manifest(&env_, folder_, "MANIFEST of the data database"))
       report_.findings.push_back(std::move(*found));
-    open_database();
+    if (storage::first_unreadable(report_.findings) != nullptr || !hide_torn_tail() || !open_database())
+      return std::move(report_);
     const auto live = db_ ? storage::live_tables(*db_) : std::vector<std::string>();
     if (db_)
       report_.tables = live.size();
@@ -58,11 +57,12 @@ class Verifier {
       return std::move(report_);
     }
     auto state = read_checkpoint(options_, *options_.env, folder_);
-    const bool whole = !storage::has_damage(report_.findings);
+    const bool whole =
+        !storage::has_damage(report_.findings) && storage::first_unreadable(report_.findings) == nullptr;
     if (state)
       report_.state = std::move(*state);
     else
-      add("data database", folder_, state.error().cause);
+      failed(state.error());
     if (state && whole && db_)
       read_rows();
     db_.reset();
@@ -74,10 +74,28 @@ class Verifier {
     report_.findings.push_back({FindingKind::damage, std::move(what), std::move(where), std::move(why)});
   }
 
+  /// With a StorageError or a rocksdb::Status.
+  template <class Error>
+  void failed(const Error& error) {
+    report_.findings.push_back(storage::finding_of(error, "data database", folder_));
+  }
+
+  /// False: the MANIFEST has one, and could not be read again. RocksDB would take that tail for corruption.
+  bool hide_torn_tail() {
+    if (report_.findings.empty() || report_.findings.back().kind != FindingKind::torn)
+      return true;
+    without_tail_ = storage::with_torn_tail_hidden(env_, folder_);
+    options_.env = without_tail_.get();
+    if (!without_tail_)
+      failed(rocksdb::Status::IOError("its MANIFEST cannot be read"));
+    return without_tail_ != nullptr;
+  }
+
   bool look_at_names() {
     const auto names = storage::snapshot_files(&env_)->list(folder_);
     if (!names) {
-      add("data database", folder_, names.error().cause);
+      failed(names.error());
+      report_.there = true;
       return false;
     }
     if (names->files.empty())
@@ -98,18 +116,24 @@ class Verifier {
     return true;
   }
 
-  void open_database() {
+  /// False: an I/O error. Without the database nobody knows which SST files count.
+  bool open_database() {
     auto o = rocksdb_options(options_, rocksdb::NewLRUCache(1u << 20, 0), true);
     rocksdb::DB* raw = nullptr;
-    // What is wrong is said by read_checkpoint(), unless a table is.
-    rocksdb::DB::OpenForReadOnly(o, folder_, &raw).PermitUncheckedError();
+    const auto status = rocksdb::DB::OpenForReadOnly(o, folder_, &raw);
     db_.reset(raw);
+    // Corruption is said by read_checkpoint(), unless a table has it.
+    if (status.ok() || storage::finding_of(status, {}, {}).kind == FindingKind::damage)
+      return true;
+    failed(status);
+    return false;
   }
 
   void read_rows() {
     std::string state_row;
-    if (db_->Get({}, rocksdb::Slice(data_format::kStateRow), &state_row).ok())
-      state_ = data_format::decode_state(state_row).value_or(state_);
+    if (auto status = db_->Get({}, rocksdb::Slice(data_format::kStateRow), &state_row); !status.ok())
+      return failed(status);
+    state_ = data_format::decode_state(state_row).value_or(state_);
     rocksdb::ReadOptions read;
     read.fill_cache = false;
     read.readahead_size = kReadAheadBytes;
@@ -131,7 +155,7 @@ class Verifier {
     if (piece_ && !piece_(folder_, table_bytes_ - told))
       report_.stopped = true;
     if (!it->status().ok())
-      return add("data database", folder_, it->status().ToString());
+      return failed(it->status());
     compare_counts();
     if (!storage::has_damage(report_.findings))
       report_.digest = digest.hex();

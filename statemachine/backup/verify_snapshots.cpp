@@ -31,7 +31,7 @@ class Verifier {
     if (auto pending = storage::pending_install(&env_, dir_))
       report_.pending = std::move(*pending);
     else
-      add("intent of an install", dir_ + "/snapshots/INSTALL", pending.error().cause);
+      add("intent of an install", dir_ + "/snapshots/INSTALL", pending.error());
     const auto snapshots = dir_ + "/snapshots";
     for (const auto& name : folders_in(snapshots))
       if (name == "built")
@@ -48,11 +48,15 @@ class Verifier {
     report_.findings.push_back({FindingKind::damage, what, std::move(where), std::move(why)});
   }
 
+  void add(const char* what, std::string where, const StorageError& error) {
+    report_.findings.push_back(storage::finding_of(error, what, std::move(where)));
+  }
+
   std::vector<std::string> folders_in(const std::string& folder) {
     auto names = files_->list(folder);
     if (names)
       return std::move(names->folders);
-    add("snapshots", folder, names.error().cause);
+    add("snapshots", folder, names.error());
     return {};
   }
 
@@ -75,7 +79,7 @@ class Verifier {
     folder.of = folder.bytes;
     const auto names = files_->list(path);
     if (!names)
-      return add(kBuilt, path, names.error().cause);
+      return add(kBuilt, path, names.error());
     std::vector<SnapshotFile> hashed;
     bool whole = true;
     for (const auto& [file, bytes] : names->files) {
@@ -96,20 +100,20 @@ class Verifier {
     options.dir = path;
     const auto manifest = manifest_of_checkpoint(options, env_, path, std::move(hashed));
     if (!manifest)
-      add(kBuilt, path, manifest.error().cause);
+      add(kBuilt, path, manifest.error());
     else if (manifest->meta.snapshot_id != name)
       add(kBuilt, path, "its content is that of a snapshot " + manifest->meta.snapshot_id);
   }
 
-  /// False: stop.
+  /// False: it cannot be read, or `piece_` said stop.
   bool hash(const std::string& path, SnapshotFile& named) {
     constexpr std::uint64_t kPieceBytes = 256u << 10;
     ContentHasher hasher;
     for (std::uint64_t at = 0; at < named.bytes;) {
       const auto part = files_->read(path, at, std::min(kPieceBytes, named.bytes - at));
       if (!part) {
-        add(kBuilt, path, part.error().cause);
-        return true;
+        add(kBuilt, path, part.error());
+        return false;
       }
       hasher.add(*part);
       at += part->size();
@@ -135,7 +139,7 @@ class Verifier {
       return;  // not begun
     std::string bytes;
     if (auto status = rocksdb::ReadFileToString(&env_, manifest_path, &bytes); !status.ok())
-      return add(kIncoming, manifest_path, status.ToString());
+      return report_.findings.push_back(storage::finding_of(status, kIncoming, manifest_path));
     auto manifest = decode_snapshot_manifest(bytes);
     if (!manifest)
       return add(kIncoming, manifest_path, manifest.error().what);
@@ -143,7 +147,7 @@ class Verifier {
     // What is not complete has another name, and is checked when it is.
     const auto names = files_->list(path);
     if (!names)
-      return add(kIncoming, path, names.error().cause);
+      return add(kIncoming, path, names.error());
     std::erase_if(manifest->files, [&](const auto& file) { return !names->files.contains(file.file); });
     if (!storage::verify_snapshot_files(&env_, path, *manifest, kIncoming, piece_, report_.findings))
       report_.stopped = true;

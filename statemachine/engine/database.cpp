@@ -22,6 +22,8 @@
 #include "storage/db/table_checksums.hpp"
 #include "storage/db/torn_manifest.hpp"
 #include "storage/fs/durable_dir.hpp"
+#include "storage/fs/storage_status.hpp"
+#include "storage/snapshot/snapshot_install.hpp"
 
 namespace kiwi {
 namespace {
@@ -35,12 +37,21 @@ constexpr std::size_t kMaxWriteMarks = 4096;
 rocksdb::Status open_or_cut_manifest(const rocksdb::Options& o, const std::string& dir, rocksdb::DB** db) {
   const auto status = rocksdb::DB::Open(o, dir, db);
   storage::TornManifest torn;
-  if (!status.IsCorruption() || !storage::find_torn_manifest(*o.env, dir, torn).ok() || !torn.found)
+  if (!status.IsCorruption())
+    return status;
+  // An I/O error from here on leaves it open whether this is corruption at all.
+  const auto is_io_error = [](const rocksdb::Status& s) {
+    return !s.ok() && !s.IsPathNotFound() && (s.IsIOError() || storage::kind_of(s) == StorageKind::io);
+  };
+  if (auto read = storage::find_torn_manifest(*o.env, dir, torn); is_io_error(read))
+    return read;
+  if (!torn.found)
     return status;
   if (auto cut = storage::write_file_durably(*o.env, dir, torn.name, torn.good); !cut.ok())
     return cut;
-  if (rocksdb::DB::Open(o, dir, db).ok())
-    return rocksdb::Status::OK();
+  // That opening may have replaced the MANIFEST; the next one goes on from there.
+  if (auto again = rocksdb::DB::Open(o, dir, db); again.ok() || is_io_error(again))
+    return again;
   if (auto restored = storage::write_file_durably(*o.env, dir, torn.name, torn.original); !restored.ok())
     return restored;
   return status;
@@ -48,8 +59,10 @@ rocksdb::Status open_or_cut_manifest(const rocksdb::Options& o, const std::strin
 
 std::optional<StorageError> refuse_directory(rocksdb::Env* env, const std::string& dir) {
   std::vector<std::string> files;
-  if (!env->GetChildren(dir, &files).ok())
+  if (const auto listed = env->GetChildren(dir, &files); listed.IsNotFound() || listed.IsPathNotFound())
     return std::nullopt;  // not there yet
+  else if (!listed.ok())
+    return state_machine_error(StorageVerb::open, listed, dir);
   bool current = false, damaged = false;
   std::string table, foreign;
   for (const auto& file : files) {
@@ -61,6 +74,7 @@ std::optional<StorageError> refuse_directory(rocksdb::Env* env, const std::strin
     else if (name == kDamagedFile || name == std::string(kDamagedFile) + ".tmp")
       damaged = true;
     else if (name != "." && name != ".." && name != "LOCK" && name != "IDENTITY" && name != "lost" &&
+             name != storage::kLostAndFound && !name.starts_with(storage::kDamagedDataPrefix) &&
              !name.starts_with("LOG") && !name.starts_with("MANIFEST-") && !name.starts_with("OPTIONS-") &&
              !name.ends_with(".dbtmp") && !name.ends_with(".log") && !name.ends_with(".trash"))
       foreign = file;
@@ -89,7 +103,8 @@ rocksdb::Options rocksdb_options(const DatabaseOptions& options, const std::shar
     o.env = options.env;
   o.create_if_missing = true;
   o.max_background_jobs = 2;
-  o.max_open_files = 256;  // counted in the reserve of node/os/descriptors.hpp
+  o.max_open_files = read_only ? kReadOnlyOpenFiles : options.max_open_files;
+  o.table_cache_numshardbits = 0;  // each shard would round its share of them up
   o.stats_dump_period_sec = 0;
   o.stats_persist_period_sec = 0;
   o.max_bgerror_resume_count = 0;  // a failed flush is final: the node stops and the log is applied again
@@ -105,6 +120,14 @@ rocksdb::Options rocksdb_options(const DatabaseOptions& options, const std::shar
   table.block_cache = cache;
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   table.flush_block_policy_factory = blocks_sized_by_rows();
+  if (!options.simulated) {
+    // Indexes and filters grow with the data, so they count in the cache. In partitions, a miss reads 4 KiB
+    // instead of a megabyte. Every lookup asks the files of level 0, so theirs stay.
+    table.cache_index_and_filter_blocks = true;
+    table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+    table.partition_filters = true;
+    table.pin_l0_filter_and_index_blocks_in_cache = true;
+  }
   o.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   if (options.simulated) {
     o.info_log = std::make_shared<storage::NoInfoLog>();
@@ -147,11 +170,10 @@ StorageError state_machine_error(StorageVerb verb, StorageKind kind, std::string
 
 StorageError state_machine_error(StorageVerb verb, const rocksdb::Status& status, const std::string& what) {
   auto kind = StorageKind::io;
-  if (status.IsCorruption())
-    kind = StorageKind::corruption;
-  else if (status.IsNoSpace())
-    kind = StorageKind::no_space;
-  else if (status.IsInvalidArgument() && verb == StorageVerb::open)
+  if (const auto found = storage::kind_of(status);
+      found == StorageKind::corruption || found == StorageKind::no_space)
+    kind = found;
+  else if (found == StorageKind::invalid_request && verb == StorageVerb::open)
     kind = StorageKind::mismatch;
   return state_machine_error(verb, kind, what + ": " + status.ToString());
 }

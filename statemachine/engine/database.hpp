@@ -32,6 +32,7 @@ struct DatabaseOptions {
   bool simulated = false;       // true: no thread is started, a flush happens only when it is asked for
   std::uint64_t write_buffer_bytes = 0;
   std::uint64_t block_cache_bytes = 0;
+  int max_open_files = 256;  // SST files
   /// Simulated only: runs what the env has queued, in this thread. Without it a flush is asked for only.
   std::function<void()> run_queued_jobs;
   std::function<void(Index applied)> before_durable;  // see RedisMachineOptions
@@ -132,6 +133,9 @@ class Database {
   Index durable_;
   std::uint64_t asked_sequence_ = 0;  // what the last request_flush() is to make durable
 };
+
+/// Of SST files that a database holds open when it is opened read-only, however many it has.
+inline constexpr int kReadOnlyOpenFiles = 24;
 
 /// How a database of this kind is opened; `read_only`: to look at, without any file of its own.
 rocksdb::Options rocksdb_options(const DatabaseOptions& options, const std::shared_ptr<rocksdb::Cache>& cache,

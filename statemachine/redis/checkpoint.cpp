@@ -60,17 +60,21 @@ Result<ContentHash> hash_of_file(storage::SnapshotFiles& files, const std::strin
   return hasher.hash();
 }
 
-/// What is wrong with a table whose bytes have this hash now, or cannot be read. `written`: the hash of what
-/// RocksDB wrote; null: it is not known, and the table's blocks are verified instead.
-std::optional<std::string> fault_of_table(rocksdb::Env& env, const std::string& path,
-                                          const ContentHash* written, const Result<ContentHash>& hash) {
-  if (hash && written != nullptr && *written == *hash)
-    return std::nullopt;
-  if (auto bad = storage::verify_table(&env, path, "table"))
-    return bad->why;
-  if (hash && written != nullptr)
-    return "its content does not have the checksum that it was written with";
-  return std::nullopt;
+/// Checks a table whose bytes have this hash now. `written`: the hash of what RocksDB wrote; null: it is not
+/// known, and the table's blocks are verified instead. Corruption, or the I/O error that ended the check.
+Result<void> check_table(rocksdb::Env& env, const std::string& path, const ContentHash* written,
+                         const ContentHash& hash) {
+  if (written != nullptr && *written == hash)
+    return {};
+  const auto found = storage::verify_table(&env, path, "table");
+  if (found && found->kind == storage::FindingKind::damage)
+    return failed(StorageVerb::read, StorageKind::corruption, found->why);
+  if (written != nullptr)
+    return failed(StorageVerb::read, StorageKind::corruption,
+                  "its content does not have the checksum that it was written with");
+  if (found)
+    return failed(StorageVerb::read, StorageKind::io, path + ": " + found->why);
+  return {};
 }
 
 }  // namespace
@@ -135,9 +139,15 @@ Result<std::vector<SnapshotFile>> CheckpointBuilder::hashed(const std::string& f
     // The hash is of the bytes as they are. A block that rotted here must not replace a good one elsewhere.
     if (is_table(name) && known == known_.end()) {
       const auto as_written = written.find(name);
-      if (auto bad = fault_of_table(*slot_->env, folder + "/" + name,
-                                    as_written == written.end() ? nullptr : &as_written->second, hash))
-        return tl::unexpected(own_damage(slot_->options.dir + "/" + name + ": " + *bad));
+      const auto checked = hash.and_then([&](const ContentHash& found) {
+        return check_table(*slot_->env, folder + "/" + name,
+                           as_written == written.end() ? nullptr : &as_written->second, found);
+      });
+      if (!checked &&
+          (checked.error().kind == StorageKind::corruption || KIWI_MUTANT(io_error_as_corruption)))
+        return tl::unexpected(own_damage(slot_->options.dir + "/" + name + ": " + checked.error().cause));
+      if (!checked)
+        return tl::unexpected(checked.error());
     }
     if (!hash)
       return tl::unexpected(hash.error());
@@ -264,9 +274,11 @@ Result<SnapshotMeta> read_checkpoint(const DatabaseOptions& options, rocksdb::En
   const auto cache = rocksdb::NewLRUCache(1u << 20, 0);
   auto o = rocksdb_options(options, cache, true);
   o.env = &env;
-  o.max_open_files = -1;  // opens every table, so one that is missing is seen
   rocksdb::DB* raw = nullptr;
-  if (auto status = rocksdb::DB::OpenForReadOnly(o, folder, &raw); !status.ok())
+  // It compares the size of every table with the MANIFEST, so one that is missing is seen.
+  if (auto status = rocksdb::DB::OpenForReadOnly(o, folder, &raw); status.IsPathNotFound())
+    return failed(StorageVerb::open, StorageKind::corruption, folder + ": " + status.ToString());
+  else if (!status.ok())
     return failed(status, StorageVerb::open, folder);
   const std::unique_ptr<rocksdb::DB> db(raw);
   std::string format, state_row, membership_row;

@@ -30,7 +30,10 @@ struct RedisMachineOptions {
   /// Of one memtable; up to three exist. A bigger one costs memory, makes each lookup slower, and a crash
   /// comes back to an older state, so that more of the log is applied again.
   std::uint64_t write_buffer_bytes = 16ull << 20;
+  /// Of data blocks, indexes and filters.
   std::uint64_t block_cache_bytes = 32ull << 20;
+  /// SST files that stay open; the others are opened when they are read.
+  int max_open_files = 256;
   /// Of records that were read, for keys that are used often; up to 4 KiB each. 0: none.
   std::uint64_t record_cache_bytes = 32ull << 20;
   /// Of keys that were written, some 100 bytes each: a SET must know whether its key is there

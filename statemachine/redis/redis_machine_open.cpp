@@ -87,6 +87,7 @@ Result<std::unique_ptr<RedisMachine>> RedisMachine::open(const RedisMachineOptio
   database_options.simulated = options.simulated;
   database_options.write_buffer_bytes = options.write_buffer_bytes;
   database_options.block_cache_bytes = options.block_cache_bytes;
+  database_options.max_open_files = options.max_open_files;
   database_options.run_queued_jobs = options.run_queued_jobs;
   database_options.before_durable = options.before_durable;
   auto database = Database::open(database_options);

@@ -81,8 +81,11 @@ Result<bool> TableScrub::step(std::uint64_t max_bytes) {
         next();
         continue;
       }
-      if (auto begun = begin(table); !begun)
+      if (auto begun = begin(table); !begun) {
+        if (lacks_descriptors(begun.error()))
+          return false;  // the next step tries again
         return fail(begun.error());
+      }
       if (!file_) {
         next();
         continue;

@@ -1,15 +1,19 @@
 #include "storage/db/verify_files.hpp"
 
+#include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
+#include <rocksdb/filter_policy.h>
 #include <rocksdb/sst_file_reader.h>
 #include <rocksdb/table.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "messages/content_hash.hpp"
 #include "storage/db/wal_file.hpp"
 #include "storage/fs/real_env.hpp"
+#include "storage/fs/storage_status.hpp"
 #include "storage/snapshot/snapshot_files.hpp"
 
 namespace kiwi::storage {
@@ -26,14 +30,14 @@ std::uint64_t size_of(rocksdb::Env& env, const std::string& path) {
   return env.GetFileSize(path, &bytes).ok() ? bytes : 0;
 }
 
-/// False: stop. `fault` says what is wrong with the file.
+/// False: stop.
 bool hash_file(SnapshotFiles& files, const std::string& path, const SnapshotFile& named,
-               const VerifyPiece& piece, std::string& fault) {
+               const std::string& what, const VerifyPiece& piece, Findings& findings) {
   ContentHasher hasher;
   for (std::uint64_t at = 0; at < named.bytes;) {
     const auto part = files.read(path, at, std::min(kPieceBytes, named.bytes - at));
     if (!part) {
-      fault = part.error().cause;
+      findings.push_back(finding_of(part.error(), what, path));
       return true;
     }
     hasher.add(*part);
@@ -43,7 +47,8 @@ bool hash_file(SnapshotFiles& files, const std::string& path, const SnapshotFile
     }
   }
   if (hasher.hash() != hash_of(named)) {
-    fault = "its content is not what the manifest names: checksum mismatch";
+    findings.push_back(
+        {FindingKind::damage, what, path, "its content is not what the manifest names: checksum mismatch"});
   }
   return true;
 }
@@ -58,6 +63,8 @@ const char* to_string(FindingKind kind) {
       return "torn";
     case FindingKind::note:
       return "note";
+    case FindingKind::unreadable:
+      return "unreadable";
   }
   return "?";
 }
@@ -67,11 +74,31 @@ bool has_damage(const Findings& findings) {
                      [](const Finding& f) { return f.kind == FindingKind::damage; });
 }
 
+const Finding* first_unreadable(const Findings& findings) {
+  const auto found = std::find_if(findings.begin(), findings.end(),
+                                  [](const Finding& f) { return f.kind == FindingKind::unreadable; });
+  return found == findings.end() ? nullptr : &*found;
+}
+
+Finding finding_of(const StorageError& error, std::string what, std::string where) {
+  const bool checked = error.kind == StorageKind::corruption || error.kind == StorageKind::mismatch;
+  return {checked ? FindingKind::damage : FindingKind::unreadable, std::move(what), std::move(where),
+          error.cause};
+}
+
+Finding finding_of(const rocksdb::Status& status, std::string what, std::string where) {
+  auto error = to_open_error(status, {}, {});
+  error.cause = status.ToString();
+  return finding_of(error, std::move(what), std::move(where));
+}
+
 std::optional<Finding> verify_table(rocksdb::Env* env, const std::string& path, const std::string& what) {
   rocksdb::Options options;
   options.env = &env_or_real(env);
   rocksdb::BlockBasedTableOptions table;
-  table.no_block_cache = true;
+  // VerifyChecksum() leaves out the partitions of a filter. Open() checks them as it loads them into a cache.
+  table.block_cache = rocksdb::NewLRUCache(kPieceBytes, 0);
+  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   rocksdb::SstFileReader reader(options);
   auto status = reader.Open(path);
@@ -83,7 +110,7 @@ std::optional<Finding> verify_table(rocksdb::Env* env, const std::string& path, 
   if (status.ok()) {
     return std::nullopt;
   }
-  return Finding{FindingKind::damage, what, path, status.ToString()};
+  return finding_of(status, what, path);
 }
 
 std::optional<Finding> verify_database_manifest(rocksdb::Env* given, const std::string& dir,
@@ -91,7 +118,7 @@ std::optional<Finding> verify_database_manifest(rocksdb::Env* given, const std::
   auto& env = env_or_real(given);
   std::string current;
   if (auto status = rocksdb::ReadFileToString(&env, dir + "/CURRENT", &current); !status.ok()) {
-    return Finding{FindingKind::damage, what, dir + "/CURRENT", status.ToString()};
+    return finding_of(status, what, dir + "/CURRENT");
   }
   const auto name = current.substr(0, current.find('\n'));
   if (!name.starts_with("MANIFEST-") || name.find('/') != std::string::npos || !current.ends_with('\n')) {
@@ -99,7 +126,7 @@ std::optional<Finding> verify_database_manifest(rocksdb::Env* given, const std::
   }
   std::string bytes;
   if (auto status = rocksdb::ReadFileToString(&env, dir + "/" + name, &bytes); !status.ok()) {
-    return Finding{FindingKind::damage, what, dir + "/" + name, status.ToString()};
+    return finding_of(status, what, dir + "/" + name);
   }
   const WalFile file(bytes);
   std::uint64_t at = 0;
@@ -133,7 +160,7 @@ bool verify_tables(rocksdb::Env* given, const std::string& dir, const std::vecto
   auto& env = env_or_real(given);
   std::vector<std::string> names;
   if (auto status = env.GetChildren(dir, &names); !status.ok()) {
-    findings.push_back({FindingKind::damage, what, dir, status.ToString()});
+    findings.push_back({FindingKind::unreadable, what, dir, status.ToString()});
     return true;
   }
   std::erase_if(names, [](const std::string& name) { return !name.ends_with(".sst"); });
@@ -167,20 +194,21 @@ bool verify_snapshot_files(rocksdb::Env* env, const std::string& folder, const S
     const auto add = [&](std::string why) {
       findings.push_back({FindingKind::damage, what, path, std::move(why)});
     };
-    if (auto there = env_or_real(env).FileExists(path); !there.ok()) {
-      add(there.IsNotFound() ? "it is missing" : there.ToString());
+    if (env_or_real(env).FileExists(path).IsNotFound()) {
+      add("it is missing");
       continue;
     }
-    if (const auto bytes = size_of(env_or_real(env), path); bytes != named.bytes) {
+    std::uint64_t bytes = 0;
+    if (auto status = env_or_real(env).GetFileSize(path, &bytes); !status.ok()) {
+      findings.push_back(finding_of(status, what, path));
+      continue;
+    }
+    if (bytes != named.bytes) {
       add("it has " + std::to_string(bytes) + " bytes and must have " + std::to_string(named.bytes));
       continue;
     }
-    std::string fault;
-    if (!hash_file(*files, path, named, piece, fault)) {
+    if (!hash_file(*files, path, named, what, piece, findings)) {
       return false;
-    }
-    if (!fault.empty()) {
-      add(std::move(fault));
     }
   }
   return true;

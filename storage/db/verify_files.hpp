@@ -16,14 +16,16 @@
 namespace rocksdb {
 class DB;
 class Env;
+class Status;
 }  // namespace rocksdb
 
 namespace kiwi::storage {
 
 enum class FindingKind : std::uint8_t {
-  damage = 1,  // bytes are not what was written, or cannot be read
+  damage = 1,  // bytes are not what was written, or a file is missing
   torn,        // the newest write of a file is not whole: left by a power cut, or damage to just that write
   note,        // nothing is wrong; worth knowing
+  unreadable,  // an I/O error: nothing is known about the bytes
 };
 const char* to_string(FindingKind kind);
 
@@ -35,13 +37,19 @@ struct Finding {
 };
 using Findings = std::vector<Finding>;
 bool has_damage(const Findings& findings);
+/// Null: everything could be read.
+const Finding* first_unreadable(const Findings& findings);
+
+/// Of a check that failed: damage, unless it was an I/O error that kept the check from being made.
+Finding finding_of(const StorageError& error, std::string what, std::string where);
+Finding finding_of(const rocksdb::Status& status, std::string what, std::string where);
 
 /// Called after each piece that was checked, with its bytes. False: stop there, find nothing more. May be
 /// empty.
 using VerifyPiece = std::function<bool(const std::string& path, std::uint64_t bytes)>;
 
 /// Reads every block of the table against RocksDB's checksums. Nothing: it is whole. What a checksum does not
-/// cover (some bytes of a table's footer) is not seen. Memory: a block, and the table's index.
+/// cover (some bytes of a table's footer) is not seen. Memory: a block, and the table's index and filter.
 std::optional<Finding> verify_table(rocksdb::Env* env, const std::string& path, const std::string& what);
 
 /// The MANIFEST that CURRENT names, record by record; CURRENT itself. An unfinished last record is torn: the

@@ -12,7 +12,7 @@ namespace kiwi::storage {
 std::optional<std::uint64_t> free_bytes(rocksdb::Env* env, const std::string& dir) {
   const auto fs = env_or_real(env).GetFileSystem();
   std::optional<std::uint64_t> least;
-  for (const char* below : {"", "/log", "/data"}) {
+  for (const char* below : {"", "/log", "/data", "/snapshots"}) {
     std::uint64_t bytes = 0;
     if (fs->GetFreeSpace(dir + below, {}, &bytes, nullptr).ok())
       least = std::min(least.value_or(bytes), bytes);

@@ -1,7 +1,10 @@
 #include "storage/fs/durable_dir.hpp"
 #include "messages/fault_points.hpp"
 
+#include <cerrno>
 #include <memory>
+
+#include "storage/fs/storage_status.hpp"
 
 namespace kiwi::storage {
 namespace {
@@ -14,6 +17,16 @@ std::string parent_of(const std::string& dir) {
     return ".";
   }
   return cut == 0 ? "/" : trimmed.substr(0, cut);
+}
+
+/// The parent may be none of ours: unreadable, or on a file system that is never written and cannot sync.
+/// Journaling file systems make a new directory's name durable with the directory.
+rocksdb::Status sync_name_of(rocksdb::Env& env, const std::string& dir) {
+  auto status = sync_dir(env, parent_of(dir));
+  if (has_errno(status, EACCES) || has_errno(status, EROFS) || has_errno(status, EINVAL)) {
+    return sync_dir(env, dir);
+  }
+  return status;
 }
 
 }  // namespace
@@ -33,17 +46,19 @@ rocksdb::Status make_dir_durably(rocksdb::Env& env, const std::string& dir) {
   const auto parent = parent_of(dir);
   if (env.FileExists(dir).ok()) {
     // Whoever made it may have been killed before its name was durable.
-    return sync_dir(env, parent);
+    return sync_name_of(env, dir);
   }
   if (parent != dir) {
-    if (auto status = make_dir_durably(env, parent); !status.ok()) {
+    // One that was there may be unreadable, like its own parent.
+    if (auto status = make_dir_durably(env, parent);
+        !status.ok() && !(has_errno(status, EACCES) && env.FileExists(parent).ok())) {
       return status;
     }
   }
   if (auto status = env.CreateDirIfMissing(dir); !status.ok()) {
     return status;
   }
-  return sync_dir(env, parent);
+  return sync_name_of(env, dir);
 }
 
 rocksdb::Status write_file_durably(rocksdb::Env& env, const std::string& dir, const std::string& name,

@@ -6,12 +6,16 @@
 #include <rocksdb/env.h>
 
 #include <string>
+#include <string_view>
 
 namespace kiwi::storage {
 
+/// What fsck keeps in the root of a volume. It counts as nothing in any directory, and only root may open it.
+inline constexpr std::string_view kLostAndFound = "lost+found";
+
 rocksdb::Status sync_dir(rocksdb::Env& env, const std::string& dir);
 /// Makes `dir` and every missing directory above it, each durably. One that exists is made durable in the
-/// directory above it: it may be new.
+/// directory above it: it may be new. Where that one is unreadable or read-only, `dir` itself is synced.
 rocksdb::Status make_dir_durably(rocksdb::Env& env, const std::string& dir);
 /// Replaces or makes `dir`/`name` with exactly `bytes`: the old content or the new, whatever happens.
 /// On return the new one is durable.

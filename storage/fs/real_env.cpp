@@ -1,5 +1,9 @@
 #include "storage/fs/real_env.hpp"
 
+#include <rocksdb/file_system.h>
+
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "storage/fs/stepwise_removal.hpp"
@@ -19,6 +23,25 @@ void run_after_pause(std::function<void()> job) {
   });
 }
 
+/// RocksDB counts a file system's reserved blocks as free for uid 0. Root in a rootless container cannot use
+/// them, nor can anybody where they are reserved for another user or for the file system itself.
+class UnreservedSpace : public rocksdb::FileSystemWrapper {
+ public:
+  using FileSystemWrapper::FileSystemWrapper;
+  const char* Name() const override { return "KiwiUnreservedSpace"; }
+
+  rocksdb::IOStatus GetFreeSpace(const std::string& path, const rocksdb::IOOptions&, std::uint64_t* bytes,
+                                 rocksdb::IODebugContext*) override {
+    std::error_code error;
+    const auto space = std::filesystem::space(path, error);
+    if (error) {
+      return rocksdb::IOStatus::IOError(path, error.message());
+    }
+    *bytes = space.available;
+    return rocksdb::IOStatus::OK();
+  }
+};
+
 }  // namespace
 
 void start_merge_pool() { rocksdb::Env::Default()->IncBackgroundThreadsIfNeeded(kThreads, kPool); }
@@ -32,7 +55,8 @@ void run_in_pool(rocksdb::Env::Priority pool, std::function<void()> job) {
 std::shared_ptr<rocksdb::FileSystem> real_files() {
   static const auto files = [] {
     start_merge_pool();
-    return removing_in_steps(rocksdb::FileSystem::Default(), run_after_pause);
+    return removing_in_steps(std::make_shared<UnreservedSpace>(rocksdb::FileSystem::Default()),
+                             run_after_pause);
   }();
   return files;
 }

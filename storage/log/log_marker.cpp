@@ -29,7 +29,8 @@ Result<std::vector<std::string>> names_in(rocksdb::Env& env, const std::string& 
   if (auto status = env.GetChildren(dir, &names); !status.ok()) {
     return tl::unexpected(to_error(status, kOpening, dir));
   }
-  std::erase_if(names, [](const std::string& name) { return name == "." || name == ".."; });
+  std::erase_if(names,
+                [](const std::string& name) { return name == "." || name == ".." || name == kLostAndFound; });
   std::sort(names.begin(), names.end());
   return names;
 }

@@ -52,7 +52,7 @@ LogReport verify_log(const LogStoreOptions& options, const VerifyPiece& piece) {
   report.there = true;
   report.bytes = bytes_below(&env, options.dir);
   if (!kind) {
-    add(FindingKind::damage, "log", options.dir, kind.error().cause);
+    report.findings.push_back(finding_of(kind.error(), "log", options.dir));
     return report;
   }
   if (*kind != DirKind::made) {
@@ -61,8 +61,9 @@ LogReport verify_log(const LogStoreOptions& options, const VerifyPiece& piece) {
   }
   const auto marker = read_marker(env, options.dir);
   if (!marker) {
-    add(FindingKind::damage, "marker of the log", options.dir + "/" + kMarkerFile, marker.error().cause);
-    add(FindingKind::damage, "log", options.dir,
+    report.findings.push_back(
+        finding_of(marker.error(), "marker of the log", options.dir + "/" + kMarkerFile));
+    add(report.findings.back().kind, "log", options.dir,
         "not looked at: without the marker no record can be told from others");
     return report;
   }
@@ -97,7 +98,7 @@ LogReport verify_log(const LogStoreOptions& options, const VerifyPiece& piece) {
       add(FindingKind::damage, kSegment, where(fault), fault.why);
     }
     if (!has_damage(report.findings)) {
-      add(FindingKind::damage, "log", options.dir, contents.error().cause);
+      report.findings.push_back(finding_of(contents.error(), "log", options.dir));
     }
   }
   if (contents) {

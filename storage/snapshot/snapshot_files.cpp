@@ -47,7 +47,7 @@ class EnvFiles : public SnapshotFiles {
     if (auto status = env_->GetChildren(folder, &children); !status.ok())
       return failed(status, StorageVerb::read, folder);
     for (auto& child : children) {
-      if (child == "." || child == "..")
+      if (child == "." || child == ".." || child == kLostAndFound)
         continue;
       const auto path = folder + "/" + child;
       bool is_folder = false;

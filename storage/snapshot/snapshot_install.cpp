@@ -3,6 +3,7 @@
 #include <rocksdb/env.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "storage/fs/durable_dir.hpp"
 #include "storage/fs/real_env.hpp"
 #include "storage/fs/storage_status.hpp"
+#include "storage/snapshot/in_place.hpp"
 #include "storage/snapshot/snapshot_files.hpp"
 
 namespace kiwi::storage {
@@ -56,7 +58,9 @@ Result<void> remove_old(rocksdb::Env& env, const std::string& dir) {
   if (!*there) {
     return {};
   }
-  if (auto removed = snapshot_files(&env)->remove_folder(old_folder(dir)); !removed) {
+  // A symlink is emptied like a folder, but removed like a file.
+  if (auto removed = snapshot_files(&env)->remove_folder(old_folder(dir));
+      !removed && !env.DeleteFile(old_folder(dir)).ok()) {
     return removed;
   }
   return checked(sync_dir(env, dir), dir);
@@ -87,6 +91,43 @@ Result<void> clear_own_files(rocksdb::Env& env, const std::string& folder) {
     }
   }
   return files->sync_folder(folder);
+}
+
+/// Whether DIR/data leads out of DIR. A rename would move the link and leave the operator's volume behind.
+bool is_symlink(rocksdb::Env& env, const std::string& dir) {
+  bool inside = true;
+  return env.AreFilesSame(data_folder(dir) + "/..", dir, &inside).ok() && !inside;
+}
+
+/// A mount point cannot be renamed, and nothing moves between two file systems.
+bool needs_copy(const rocksdb::Status& renamed) {
+  return has_errno(renamed, EBUSY) || has_errno(renamed, EXDEV);
+}
+
+/// Step 3 where renames cannot do it. The empty data.old says that the new state is in place: a crash before
+/// it leaves the received files as they were, and the next start begins again.
+Result<void> swap_in_place(rocksdb::Env& env, const std::string& dir, const std::string& folder) {
+  if (auto replaced = replace_files(env, data_folder(dir), folder); !replaced) {
+    return replaced;
+  }
+  const auto files = snapshot_files(&env);
+  if (auto made = files->make_folder(old_folder(dir)); !made) {
+    return made;
+  }
+  return files->remove_folder(folder);
+}
+
+/// Moves the received `folder` to DIR/data, which is not there.
+Result<void> move_in(rocksdb::Env& env, const std::string& dir, const std::string& folder) {
+  const auto renamed = env.RenameFile(folder, data_folder(dir));
+  if (!needs_copy(renamed)) {
+    return checked(renamed, folder);
+  }
+  // First, or it would say that the copy is complete.
+  if (auto removed = remove_old(env, dir); !removed) {
+    return removed;
+  }
+  return swap_in_place(env, dir, folder);
 }
 
 }  // namespace
@@ -172,7 +213,14 @@ Result<void> swap_data(rocksdb::Env* given, const std::string& dir, const Snapsh
                                          folder + " nor " + data + " is there"));
   }
   if (!done && *have_data) {
-    if (auto status = env.RenameFile(data, old_folder(dir)); !status.ok()) {
+    if (is_symlink(env, dir)) {
+      return swap_in_place(env, dir, folder);
+    }
+    const auto status = env.RenameFile(data, old_folder(dir));
+    if (needs_copy(status)) {
+      return swap_in_place(env, dir, folder);
+    }
+    if (!status.ok()) {
       return checked(status, data);
     }
   }
@@ -182,8 +230,8 @@ Result<void> swap_data(rocksdb::Env* given, const std::string& dir, const Snapsh
   }
   KIWI_MARK("install.old_aside");
   if (!done) {
-    if (auto status = env.RenameFile(folder, data); !status.ok()) {
-      return checked(status, folder);
+    if (auto moved = move_in(env, dir, folder); !moved) {
+      return moved;
     }
   }
   for (const auto& parent : {dir, snapshots_folder(dir) + "/incoming"}) {
@@ -229,14 +277,19 @@ Result<std::string> set_data_aside(rocksdb::Env* given, const std::string& dir) 
   }
   for (int n = 1;; ++n) {
     auto name = std::string(kDamagedDataPrefix) + std::to_string(n);
-    const auto taken = is_there(env, dir + "/" + name);
-    if (!taken) {
-      return tl::unexpected(taken.error());
+    const auto inner = data_folder(dir) + "/" + name;
+    const auto taken = is_there(env, dir + "/" + name), taken_inside = is_there(env, inner);
+    if (!taken || !taken_inside) {
+      return tl::unexpected(taken ? taken_inside.error() : taken.error());
     }
-    if (*taken) {
+    if (*taken || *taken_inside) {
       continue;
     }
-    auto status = env.RenameFile(data_folder(dir), dir + "/" + name);
+    const bool symlink = is_symlink(env, dir);
+    auto status = symlink ? rocksdb::Status::OK() : env.RenameFile(data_folder(dir), dir + "/" + name);
+    if (symlink || needs_copy(status)) {
+      return move_files(env, data_folder(dir), inner).map([&] { return "data/" + name; });
+    }
     if (status.ok()) {
       status = sync_dir(env, dir);
     }

@@ -43,6 +43,8 @@ struct FaultFileSystem::State {
   /// struck, if one did.
   rocksdb::IOStatus enter(DiskOp op, FileClass where, const std::string& path,
                           std::optional<Fault>* hit = nullptr);
+  /// The same for DiskOp::open, which never waits.
+  rocksdb::IOStatus open(const std::string& path);
   UnsyncedPtr find(const std::string& path) const;
   /// A directory has another name: what is known of the files in it goes along. With `mutex` held.
   void move_directory(const std::string& from, const std::string& to);

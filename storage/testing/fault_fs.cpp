@@ -61,6 +61,11 @@ IOStatus FaultFileSystem::State::enter(DiskOp op, FileClass where, const std::st
   return status_of(*fault, op, path);
 }
 
+IOStatus FaultFileSystem::State::open(const std::string& path) {
+  const std::lock_guard guard(mutex);
+  return status_of_open(faults, path);
+}
+
 UnsyncedPtr FaultFileSystem::State::find(const std::string& path) const {
   const std::lock_guard guard(mutex);
   const auto i = files.find(path);
@@ -248,7 +253,10 @@ IOStatus FaultFileSystem::NewSequentialFile(const std::string& raw_path, const F
                                             std::unique_ptr<rocksdb::FSSequentialFile>* out, Debug* debug) {
   const auto path = normalised(raw_path);
   std::unique_ptr<rocksdb::FSRandomAccessFile> real;
-  auto status = target()->NewRandomAccessFile(path, options, &real, debug);
+  auto status = state_->open(path);
+  if (status.ok()) {
+    status = target()->NewRandomAccessFile(path, options, &real, debug);
+  }
   if (status.ok()) {
     *out = std::make_unique<FaultReader>(state_, path, std::move(real), state_->find(path));
   }
@@ -260,7 +268,10 @@ IOStatus FaultFileSystem::NewRandomAccessFile(const std::string& raw_path, const
                                               Debug* debug) {
   const auto path = normalised(raw_path);
   std::unique_ptr<rocksdb::FSRandomAccessFile> real;
-  auto status = target()->NewRandomAccessFile(path, options, &real, debug);
+  auto status = state_->open(path);
+  if (status.ok()) {
+    status = target()->NewRandomAccessFile(path, options, &real, debug);
+  }
   if (status.ok()) {
     *out = std::make_unique<FaultReader>(state_, path, std::move(real), state_->find(path));
   }
@@ -324,7 +335,10 @@ IOStatus FaultFileSystem::NewDirectory(const std::string& raw_path, const IOOpti
                                        std::unique_ptr<rocksdb::FSDirectory>* out, Debug* debug) {
   const auto path = normalised(raw_path);
   std::unique_ptr<rocksdb::FSDirectory> real;
-  auto status = target()->NewDirectory(path, options, &real, debug);
+  auto status = state_->open(path);
+  if (status.ok()) {
+    status = target()->NewDirectory(path, options, &real, debug);
+  }
   if (status.ok()) {
     *out = std::make_unique<FaultDirectory>(state_, path, std::move(real));
   }

@@ -7,10 +7,9 @@
 namespace kiwi::sim {
 namespace {
 
-constexpr std::array<const char*, 10> kKinds = {"error",       "sync-drops", "full",       "read-only",
-                                                "slow",        "hang",       "lost-write", "misdirected",
-                                                "stale-block", "short-read"};
-constexpr const char* kShortWrite = "short-write";
+constexpr std::array<const char*, 12> kKinds = {"error",       "sync-drops", "full",        "read-only",
+                                                "slow",        "hang",       "lost-write",  "misdirected",
+                                                "stale-block", "short-read", "short-write", "no-descriptors"};
 
 bool only_delays(FaultKind kind) { return kind == FaultKind::slow || kind == FaultKind::hang; }
 
@@ -20,13 +19,15 @@ bool can_hit(FaultKind kind, DiskOp op) {
     case FaultKind::error:
     case FaultKind::slow:
     case FaultKind::hang:
-      return true;
+      return op != DiskOp::open;
+    case FaultKind::no_descriptors:
+      return op == DiskOp::open || op == DiskOp::create;
     case FaultKind::sync_drops:
       return op == DiskOp::sync;
     case FaultKind::full:
       return op == DiskOp::append || op == DiskOp::create;
     case FaultKind::read_only:
-      return op != DiskOp::read;
+      return op != DiskOp::read && op != DiskOp::open;
     case FaultKind::lost_write:
     case FaultKind::misdirected:
     case FaultKind::short_write:
@@ -40,13 +41,10 @@ bool can_hit(FaultKind kind, DiskOp op) {
 
 }  // namespace
 
-const char* to_string(FaultKind kind) {
-  const auto i = static_cast<std::size_t>(kind);
-  return i < kKinds.size() ? kKinds[i] : kShortWrite;
-}
+const char* to_string(FaultKind kind) { return kKinds[static_cast<std::size_t>(kind)]; }
 
 std::optional<FaultKind> parse_fault_kind(std::string_view word) {
-  for (std::size_t i = 0; i <= kKinds.size(); ++i) {
+  for (std::size_t i = 0; i < kKinds.size(); ++i) {
     if (word == to_string(static_cast<FaultKind>(i))) {
       return static_cast<FaultKind>(i);
     }

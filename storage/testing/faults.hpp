@@ -34,6 +34,7 @@ enum class FaultKind : std::uint8_t {
                 ///< it before
   short_read,   ///< read: half of the bytes
   short_write,  ///< append: half of the bytes are written, then EIO
+  no_descriptors,  ///< EMFILE on open and create
 };
 const char* to_string(FaultKind kind);
 std::optional<FaultKind> parse_fault_kind(std::string_view word);

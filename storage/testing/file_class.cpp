@@ -5,8 +5,8 @@
 namespace kiwi::sim {
 namespace {
 
-constexpr std::array<const char*, 7> kOps = {"append", "sync",   "read",    "create",
-                                             "rename", "remove", "sync_dir"};
+constexpr std::array<const char*, 8> kOps = {"append", "sync",   "read",     "create",
+                                             "rename", "remove", "sync_dir", "open"};
 constexpr std::array<const char*, kFileClasses> kClasses = {
     "any",          "log-wal",  "data-wal", "data-table", "data-manifest", "data-current",
     "data-options", "snapshot", "marker",   "directory",  "other"};

@@ -9,7 +9,8 @@
 
 namespace kiwi::sim {
 
-enum class DiskOp : std::uint8_t { append, sync, read, create, rename, remove, sync_dir };
+/// `open`: of a file or directory that exists, to read, list or sync it.
+enum class DiskOp : std::uint8_t { append, sync, read, create, rename, remove, sync_dir, open };
 const char* to_string(DiskOp op);
 std::optional<DiskOp> parse_disk_op(std::string_view word);
 

@@ -16,6 +16,8 @@ IOStatus status_of(const Fault& fault, DiskOp op, const std::string& path) {
       return IOStatus::IOError(what, "Input/output error (simulated)");
     case FaultKind::full:
       return IOStatus::NoSpace(what, "No space left on device (simulated)");
+    case FaultKind::no_descriptors:
+      return IOStatus::IOError(what, "Too many open files (simulated)");
     case FaultKind::read_only:
       return IOStatus::IOError(what, "Read-only file system (simulated)");
     case FaultKind::slow:
@@ -27,6 +29,11 @@ IOStatus status_of(const Fault& fault, DiskOp op, const std::string& path) {
       break;
   }
   return IOStatus::OK();
+}
+
+IOStatus status_of_open(Faults& faults, const std::string& path) {
+  const auto* fault = faults.any() ? faults.hit(DiskOp::open, class_of(path), path) : nullptr;
+  return fault == nullptr ? IOStatus::OK() : status_of(*fault, DiskOp::open, path);
 }
 
 // --- Reading

@@ -13,6 +13,8 @@ namespace kiwi::sim {
 
 /// What a call that this fault hits returns; OK where the harm is done in silence.
 rocksdb::IOStatus status_of(const Fault& fault, DiskOp op, const std::string& path);
+/// Counts DiskOp::open of `path`, and gives the error of the fault that hits it, if one does.
+rocksdb::IOStatus status_of_open(Faults& faults, const std::string& path);
 
 /// Both of RocksDB's reading interfaces.
 class SimReader : public rocksdb::FSSequentialFile, public rocksdb::FSRandomAccessFile {

@@ -81,6 +81,9 @@ IOStatus SimFs::NewSequentialFile(const std::string& raw_path, const FileOptions
   if (!file) {
     return missing(path);
   }
+  if (auto status = status_of_open(faults_, path); !status.ok()) {
+    return status;
+  }
   *out = std::make_unique<SimReader>(*this, std::move(path), std::move(file));
   return IOStatus::OK();
 }
@@ -91,6 +94,9 @@ IOStatus SimFs::NewRandomAccessFile(const std::string& raw_path, const FileOptio
   auto file = disk_.find(path);
   if (!file) {
     return missing(path);
+  }
+  if (auto status = status_of_open(faults_, path); !status.ok()) {
+    return status;
   }
   *out = std::make_unique<SimReader>(*this, std::move(path), std::move(file));
   return IOStatus::OK();
@@ -149,6 +155,9 @@ IOStatus SimFs::NewDirectory(const std::string& raw_path, const IOOptions&,
   if (!disk_.is_dir(path)) {
     return missing(path);
   }
+  if (auto status = status_of_open(faults_, path); !status.ok()) {
+    return status;
+  }
   *out = std::make_unique<SimDirectory>(*this, path);
   return IOStatus::OK();
 }
@@ -163,6 +172,9 @@ IOStatus SimFs::GetChildren(const std::string& raw_dir, const IOOptions&, std::v
   const auto dir = normalised(raw_dir);
   if (!disk_.is_dir(dir)) {
     return missing(dir);
+  }
+  if (auto status = status_of_open(faults_, dir); !status.ok()) {
+    return status;
   }
   *out = disk_.children(dir);
   return IOStatus::OK();

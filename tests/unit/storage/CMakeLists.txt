@@ -65,6 +65,13 @@ kiwi_test(storage_restore_power_cut_test
   SOURCES ../statemachine/backup/restore_power_cut_test.cpp
     ${PROJECT_SOURCE_DIR}/tests/unit/statemachine/machine_fixture.cpp
   LINK kiwi::statemachine kiwi::storage_testing)
+kiwi_test(storage_io_error_test
+  SOURCES ../statemachine/engine/io_error_test.cpp
+    ${PROJECT_SOURCE_DIR}/tests/unit/statemachine/machine_fixture.cpp
+  LINK kiwi::statemachine kiwi::storage_testing)
+kiwi_test(storage_in_place_test
+  SOURCES snapshot/in_place_test.cpp
+  LINK kiwi::storage kiwi::storage_testing)
 kiwi_test(storage_log_members_test
   SOURCES log/log_members_test.cpp
   LINK kiwi::storage)

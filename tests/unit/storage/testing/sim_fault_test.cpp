@@ -285,7 +285,7 @@ TEST_F(SimFaultTest, FilesAreOfTheClassThatTheirPathSays) {
     EXPECT_EQ(class_of(path), where) << path;
     EXPECT_EQ(parse_file_class(to_string(where)), where);
   }
-  for (std::uint8_t kind = 0; kind <= static_cast<std::uint8_t>(FaultKind::short_write); ++kind) {
+  for (std::uint8_t kind = 0; kind <= static_cast<std::uint8_t>(FaultKind::no_descriptors); ++kind) {
     EXPECT_EQ(parse_fault_kind(to_string(static_cast<FaultKind>(kind))), static_cast<FaultKind>(kind));
   }
   EXPECT_FALSE(parse_file_class("wal"));
