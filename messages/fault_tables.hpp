@@ -77,6 +77,7 @@ struct MutantRow {
   X(reserve_ignored,             "K50", "writes go on although the disks are nearly full")                                     \
   X(scrub_believes,              "K51", "the scrub takes every checksum for right")                                          \
   X(io_error_as_corruption,      "K52", "a table that cannot be read while a snapshot is built is taken for corrupt") \
+  X(log_padded_to_512,           "K53", "records of the log are padded to 512 bytes on a disk with larger sectors")  \
   X(only_old_half_counted,       "K60", "in a joint membership the new voters' majority is not needed")             \
   X(only_new_half_counted,       "K61", "in a joint membership the old voters' majority is not needed")             \
   X(promoted_unlevel,            "K62", "a learner becomes a voter before it has caught up")                        \
@@ -186,6 +187,7 @@ struct MarkRow {
   X("apply.fetched",             "entries to be applied were read back from disk")                                   \
   X("log.at_once",               "a write of the log was made durable on the core's own thread")                     \
   X("log.group_of_many",         "several writes of the log shared one sync")                                        \
+  X("log.unsynced",              "a record of the log is written and not yet synced")                                \
   X("log.file_recycled",         "a segment of the log was used again")                          \
   X("log.run_cut",               "a truncation of the log kept the head of a run of entries")                        \
   X("log.poisoned",              "a log store refuses to go on after its first failure")                             \

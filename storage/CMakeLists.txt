@@ -22,6 +22,7 @@ kiwi_library(storage
     log/log_store.cpp
     db/no_auto_resume.cpp
     fs/real_env.cpp
+    fs/sector_size.cpp
     log/segments/record.cpp
     log/segments/segment_head.cpp
     log/segments/segment_reader.cpp

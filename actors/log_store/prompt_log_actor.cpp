@@ -64,6 +64,11 @@ caf::result<Reply> PromptLogState::pass(Call& call) {
 }
 
 caf::result<LogWritten> PromptLogState::write(LogWrite& call) {
+  // The first write at a higher level may change the log's format, which takes several syncs.
+  if (call.feature_level > feature_level) {
+    feature_level = call.feature_level;
+    return pass<LogWritten>(call);
+  }
   const auto bytes = group_bytes + weight_of(call);
   if (!at_hand(call, bytes))
     return pass<LogWritten>(call);

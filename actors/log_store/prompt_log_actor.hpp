@@ -65,7 +65,8 @@ struct PromptLogState {
   /// so at the end what is owed gets the owner's reason (rule 12).
   std::map<std::uint64_t, caf::response_promise> owed;
   std::uint64_t calls = 0;
-  bool stopping = false;  // the owner was asked to end
+  bool stopping = false;                            // the owner was asked to end
+  std::uint16_t feature_level = kBaseFeatureLevel;  // the highest that the owner was told
 };
 
 /// Ends when `owner` does, for its reason; asks it to when it is asked itself.

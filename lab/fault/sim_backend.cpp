@@ -102,6 +102,8 @@ WorldOptions options_of(const script::Scenario& scenario) {
   options.log_disk = spread_of(settings.sync);
   options.strategy = strategy_of(settings.strategy);
   options.disk = disk_of(settings.disk);
+  options.sector_bytes = settings.sector;
+  options.spare_old_logs = settings.spare_old_logs;
   set_noise(scenario, options);
   options.observer = std::make_shared<invariants::Invariants>(groups_of(scenario));
   return options;

@@ -25,7 +25,8 @@ constexpr std::string_view kCrashPoints[] = {"install.staged",      "install.int
                                              "snapshot.built",      "log.purged",
                                              "data.flushed",        "vote.issued",
                                              "log.rewritten",       "log.group_of_many",
-                                             "log.run_cut",         "log.overwritten_unsynced"};
+                                             "log.run_cut",         "log.overwritten_unsynced",
+                                             "log.unsynced"};
 
 Nodes all_of(const std::vector<NodeView>& nodes) {
   Nodes all;

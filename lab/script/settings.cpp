@@ -32,6 +32,18 @@ constexpr ValueSpec kCluster[] = {
      .fallback = "ordered",
      .summary =
          "what a power failure may leave: a prefix of each file's writes, any part of them, everything"},
+    {.name = "sector",
+     .type = choice,
+     .choices = "512|4096",
+     .fallback = "512",
+     .summary =
+         "bytes, as the disks report them; with 4096 a power failure may destroy a whole sector of the log "
+         "that is being written; simulator only"},
+    {.name = "sector-loss",
+     .type = choice,
+     .choices = "always|activated",
+     .fallback = "always",
+     .summary = "activated: spares a log that is still of format 5, which does not survive that"},
     {.name = "net",
      .type = choice,
      .choices = "stream|lossy",
@@ -270,6 +282,8 @@ ClusterSettings cluster_settings(const Scenario& scenario) {
   s.spares = checked(read_number(values["spares"]));
   s.seed = checked(read_number(values["seed"]));
   s.disk = choice_of<DiskProfile>("ordered|hostile|exact", values["disk"]);
+  s.sector = checked(read_number(values["sector"]));
+  s.spare_old_logs = values["sector-loss"] == "activated";
   s.net = choice_of<NetProfile>("stream|lossy", values["net"]);
   s.strategy = choice_of<Strategy>("random|fifo|pct", values["strategy"]);
   s.tick = checked(read_duration(values["tick"]));

@@ -36,6 +36,8 @@ struct ClusterSettings {
   std::uint64_t spares = 0;  // fresh nodes beyond them
   std::uint64_t seed = 1;
   DiskProfile disk = DiskProfile::ordered;
+  std::uint64_t sector = 512;   // bytes
+  bool spare_old_logs = false;  // sector-loss=activated
   NetProfile net = NetProfile::stream;
   Strategy strategy = Strategy::random;  // which actor runs next
   Time tick{0};

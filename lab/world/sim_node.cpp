@@ -31,6 +31,13 @@ std::string seconds_text(Time time) {
   return text;
 }
 
+/// By the marker that a power failure leaves.
+bool has_old_log(const sim::SimDisk& disk) {
+  const auto marker = disk.durable_files().find(std::string(kNodeDir) + "/log/KIWI-LOG");
+  return marker == disk.durable_files().end() ||
+         marker->second->disk.str().find("\nformat 5\n") != std::string::npos;
+}
+
 }  // namespace
 
 NodeAddress address_of(NodeId node) {
@@ -79,6 +86,7 @@ SimNode::~SimNode() {
 
 void SimNode::new_hardware(sim::SimDisk image) {
   image.zero_ahead(kZeroesAheadBytes);
+  image.set_sectors({options_.sector_bytes, options_.sector_bytes > storage::kSmallSectorBytes});
   auto next = std::make_unique<sim::SimMachine>(std::move(image));
   next->disk.describe_from(kNodeDir);
   next->fs->set_capacity(capacity_);
@@ -361,6 +369,8 @@ sim::PowerCut SimNode::power_fail(std::optional<sim::PowerCut> cut, bool torn) {
     end_process(true);
   dark_ = true;
   ++cuts_;
+  if (options_.spare_old_logs && has_old_log(hardware_->disk))
+    hardware_->disk.set_sectors({options_.sector_bytes, false});
   if (!cut) {
     auto profile = options_.disk == DiskProfile::exact     ? sim::CrashProfile::exact
                    : options_.disk == DiskProfile::hostile ? sim::CrashProfile::hostile
@@ -371,7 +381,7 @@ sim::PowerCut SimNode::power_fail(std::optional<sim::PowerCut> cut, bool torn) {
                                   chooser("power " + std::to_string(cuts_) + "." + std::to_string(attempt)));
       bool partly = false;
       for (const auto& file : cut->files) {
-        partly |= file.bytes.has_value() || file.size.has_value();
+        partly |= file.bytes.has_value() || file.size.has_value() || file.destroyed.has_value();
         for (const auto& write : file.writes) partly |= !write.sectors.empty();
       }
       if (partly)

@@ -92,6 +92,10 @@ struct WorldOptions {
   Time noise_from{0};
   Time noise_to = Time::max();
   DiskProfile disk = DiskProfile::ordered;
+  /// Above 512, a power failure may destroy a whole sector of the log (sim::SectorModel).
+  std::uint64_t sector_bytes = 512;
+  /// ... but not in a log of format 5.
+  bool spare_old_logs = false;
 
   /// Sees the insides of the nodes; null: nobody does. Changes nothing in the run.
   std::shared_ptr<Observer> observer;

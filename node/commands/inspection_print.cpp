@@ -72,6 +72,8 @@ void add_log(const Inspection& i, Lines& lines) {
     lines.add("log", "its ends and the vote cannot be read");
   }
   lines.add("log files", std::to_string(log.segments) + " segments, " + bytes_text(log.bytes));
+  if (log.format != 0)
+    lines.add("log format", std::to_string(log.format));
 }
 
 void add_data(const Inspection& i, Lines& lines) {
@@ -100,6 +102,8 @@ ordered_json id_json(LogId id) { return {{"term", id.term.value}, {"index", id.i
 
 ordered_json log_json(const storage::LogReport& log) {
   ordered_json j = {{"segments", log.segments}, {"bytes", log.bytes}};
+  if (log.format != 0)
+    j["format"] = log.format;
   if (log.state) {
     j["term"] = log.state->vote.term.value;
     j["voted_for"] = log.state->vote.voted_for.value;

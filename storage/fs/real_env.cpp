@@ -6,6 +6,7 @@
 #include <system_error>
 #include <utility>
 
+#include "storage/fs/sector_size.hpp"
 #include "storage/fs/stepwise_removal.hpp"
 
 namespace kiwi::storage {
@@ -55,8 +56,9 @@ void run_in_pool(rocksdb::Env::Priority pool, std::function<void()> job) {
 std::shared_ptr<rocksdb::FileSystem> real_files() {
   static const auto files = [] {
     start_merge_pool();
-    return removing_in_steps(std::make_shared<UnreservedSpace>(rocksdb::FileSystem::Default()),
-                             run_after_pause);
+    return removing_in_steps(
+        std::make_shared<UnreservedSpace>(with_device_sectors(rocksdb::FileSystem::Default())),
+        run_after_pause);
   }();
   return files;
 }

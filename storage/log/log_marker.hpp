@@ -11,6 +11,8 @@
 // create() first writes KIWI-CREATING, then makes the log, then writes KIWI-LOG, then removes
 // KIWI-CREATING, each step durable before the next. So a directory with KIWI-CREATING and without KIWI-LOG is
 // a half-made store that never promised anything: the next create() clears it.
+//
+// The format is the newest that any segment may have. It is raised, durably, before the first such record.
 
 #include <rocksdb/env.h>
 

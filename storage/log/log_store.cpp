@@ -42,7 +42,7 @@ Result<void> LogStore::create(const LogStoreOptions& options, const Identity& id
   if (auto begun = begin_creation(env, options.dir); !begun) {
     return begun;
   }
-  const LogMarker marker{kLogFormatVersion, identity.instance, new_salt(env)};
+  const LogMarker marker{kOldestLogFormatVersion, identity.instance, new_salt(env)};
   Recovered empty;
   empty.identity = identity;
   if (const auto made = SegmentLog::make(options, marker, empty); !made) {

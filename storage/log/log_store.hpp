@@ -38,8 +38,9 @@ struct Identity {
   std::string origin;
 };
 
-/// What is written, and the oldest that open() reads. Formats 1 to 4 were never released.
-inline constexpr std::uint32_t kLogFormatVersion = 5;
+/// The newest format, written from the first step with kFeatureLevel3 on, and the one in which every log
+/// begins. Formats 1 to 4 were never released.
+inline constexpr std::uint32_t kLogFormatVersion = 6;
 inline constexpr std::uint32_t kOldestLogFormatVersion = 5;
 
 struct LogStoreOptions {

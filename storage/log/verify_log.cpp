@@ -67,6 +67,7 @@ LogReport verify_log(const LogStoreOptions& options, const VerifyPiece& piece) {
         "not looked at: without the marker no record can be told from others");
     return report;
   }
+  report.format = marker->format;
   SegmentSights sights;
   auto contents =
       inspect_segments(env, options, *marker, &sights, [&](const std::string& path, std::uint64_t bytes) {

@@ -19,6 +19,7 @@ struct LogReport {
   std::optional<Identity> identity;
   /// Only when the whole log is as it must be (torn tail or not): what the next start would find.
   std::optional<Recovered> recovered;
+  std::uint32_t format = 0;  // by the marker; 0: it cannot be read
   std::uint64_t segments = 0;
   std::uint64_t bytes = 0;  // of all files
   bool stopped = false;     // `piece` said so; the rest was not looked at

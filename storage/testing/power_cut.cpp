@@ -37,6 +37,24 @@ std::vector<DirtyFile> dirty_files(const SimDisk& disk) {
   return found;
 }
 
+std::vector<std::uint64_t> destructible_sectors(const SimDisk& disk, const SimInode& file) {
+  if (!disk.sectors().destructible || file.where != FileClass::log_wal) {
+    return {};
+  }
+  const auto sector = disk.sectors().bytes;
+  std::set<std::uint64_t> offsets;
+  for (const auto& write : file.unsynced) {
+    if (write.lost || (write.size == 0 && !write.cuts)) {
+      continue;
+    }
+    // A truncation within a sector writes zeroes over the rest of it.
+    for (auto at = write.offset / sector * sector; at < write.offset + write.size; at += sector) {
+      offsets.insert(at);
+    }
+  }
+  return {offsets.begin(), offsets.end()};
+}
+
 std::vector<std::string> change_texts(const SimDisk& disk) {
   std::vector<std::string> texts;
   std::map<std::string, int> uses;
@@ -97,7 +115,8 @@ Content everything_of(const SimInode& file) {
   return image;
 }
 
-Content survivors(const SimInode& file, const FileCut& cut, std::vector<std::string>& unmatched) {
+Content survivors(const SimDisk& disk, const SimInode& file, const FileCut& cut,
+                  std::vector<std::string>& unmatched) {
   auto image = file.disk;
   if (cut.bytes && !file.unsynced.empty()) {
     const auto begin = file.unsynced.front().offset;
@@ -116,6 +135,13 @@ Content survivors(const SimInode& file, const FileCut& cut, std::vector<std::str
   }
   if (cut.size) {
     image.resize(*cut.size);
+  }
+  if (const auto at = cut.destroyed) {
+    if (!std::ranges::binary_search(destructible_sectors(disk, file), *at)) {
+      unmatched.push_back(cut.path + " sector at " + std::to_string(*at));
+    } else if (*at < image.size()) {
+      image.overwrite(*at, std::string(std::min(disk.sectors().bytes, image.size() - *at), '\xa5'));
+    }
   }
   return image;
 }
@@ -144,7 +170,7 @@ AfterCut apply(const SimDisk& disk, const PowerCut& cut) {
     if (cut.everything) {
       bytes[dirty.file.get()] = everything_of(*dirty.file);
     } else if (found != cut.files.end()) {
-      bytes[dirty.file.get()] = survivors(*dirty.file, *found, after.unmatched);
+      bytes[dirty.file.get()] = survivors(disk, *dirty.file, *found, after.unmatched);
     }
   }
   for (const auto& file : cut.files) {

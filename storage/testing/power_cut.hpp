@@ -9,6 +9,9 @@
 // What is not named is lost: un-synced writes and un-synced changes of names. Writes are numbered by file,
 // from 1, in the life of the machine. A sector is 512 bytes of the file and is written whole: keeping one of
 // a write keeps what earlier writes put into it.
+//
+// On a disk with destructible sectors (SectorModel), "log/000004.log destroy=4096" turns the device's sector
+// at that offset to garbage.
 
 #include <cstdint>
 #include <functional>
@@ -54,6 +57,8 @@ struct FileCut {
   std::optional<std::uint64_t> bytes;
   /// The size reached the disk although the data did not: the rest reads as zeroes.
   std::optional<std::uint64_t> size;
+  /// The offset of a sector of the device that reads as garbage, whatever else was kept.
+  std::optional<std::uint64_t> destroyed;
   friend bool operator==(const FileCut&, const FileCut&) = default;
 };
 

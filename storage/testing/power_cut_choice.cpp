@@ -56,7 +56,7 @@ class CutSpace {
     for (auto& dirty : dirty_files(disk)) {
       const bool cuts = std::any_of(dirty.file->unsynced.begin(), dirty.file->unsynced.end(),
                                     [](const SimWrite& write) { return write.cuts; });
-      FilePlan plan{std::move(dirty.path), std::move(dirty.file), decisions_.size(), {}, {}, {}};
+      FilePlan plan{std::move(dirty.path), std::move(dirty.file), decisions_.size(), {}, {}, {}, {}, 0};
       if (profile == CrashProfile::ordered) {
         plan_prefix(plan, cuts);
       } else if (cuts) {
@@ -64,6 +64,7 @@ class CutSpace {
       } else {
         plan_sectors(plan);
       }
+      plan_destruction(plan, disk);
       files_.push_back(std::move(plan));
     }
     first_name_ = decisions_.size();
@@ -86,7 +87,10 @@ class CutSpace {
     cut.everything = everything_;
     for (const auto& plan : files_) {
       auto file = make_file(plan, picks);
-      if (file.bytes || file.size || !file.writes.empty()) {
+      if (!plan.destructible.empty() && picks[plan.destroys] > 0) {
+        file.destroyed = plan.destructible[picks[plan.destroys] - 1];
+      }
+      if (file.bytes || file.size || file.destroyed || !file.writes.empty()) {
         cut.files.push_back(std::move(file));
       }
     }
@@ -111,11 +115,21 @@ class CutSpace {
   struct FilePlan {
     std::string path;
     InodePtr file;
-    std::size_t first = 0;                  // its first decision
-    std::vector<std::uint64_t> ends;        // ordered: so much of the tail may be kept
-    std::vector<std::vector<Sector>> runs;  // hostile: decided together
-    std::vector<std::uint64_t> writes;      // with truncations among them: kept as a whole
+    std::size_t first = 0;                    // its first decision
+    std::vector<std::uint64_t> ends;          // ordered: so much of the tail may be kept
+    std::vector<std::vector<Sector>> runs;    // hostile: decided together
+    std::vector<std::uint64_t> writes;        // with truncations among them: kept as a whole
+    std::vector<std::uint64_t> destructible;  // offsets of sectors, of which one at most is destroyed
+    std::size_t destroys = 0;                 // that decision
   };
+
+  void plan_destruction(FilePlan& plan, const SimDisk& disk) {
+    plan.destructible = destructible_sectors(disk, *plan.file);
+    if (!plan.destructible.empty()) {
+      plan.destroys = decisions_.size();
+      decisions_.push_back({plan.path + " sector", "destroyed", 0, plan.destructible.size() + 1});
+    }
+  }
 
   void plan_prefix(FilePlan& plan, bool cuts) {
     const auto& unsynced = plan.file->unsynced;

@@ -3,6 +3,7 @@
 // What a power cut may take, with the names that descriptions use. Between power_cut.cpp and
 // power_cut_choice.cpp.
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,9 @@ struct DirtyFile {
 };
 /// Ascending by path.
 std::vector<DirtyFile> dirty_files(const SimDisk& disk);
+
+/// The offsets of the device's sectors that a power cut may destroy in this file, ascending.
+std::vector<std::uint64_t> destructible_sectors(const SimDisk& disk, const SimInode& file);
 
 /// One text for each un-synced change of a name, oldest first; repeated ones end with "#2" and so on.
 std::vector<std::string> change_texts(const SimDisk& disk);

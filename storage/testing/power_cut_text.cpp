@@ -56,6 +56,9 @@ void add(std::string& text, const FileCut& file) {
   if (file.size) {
     add(text, file.path + " size=" + std::to_string(*file.size));
   }
+  if (file.destroyed) {
+    add(text, file.path + " destroy=" + std::to_string(*file.destroyed));
+  }
 }
 
 std::string_view trimmed(std::string_view text) {
@@ -109,7 +112,7 @@ FileCut& file_in(PowerCut& cut, std::string_view path) {
   return *cut.files.insert(at, std::move(file));
 }
 
-/// "keep=..." or "size=..." of one file. False: not understood.
+/// "keep=...", "size=..." or "destroy=..." of one file. False: not understood.
 bool read_kept(std::string_view what, FileCut& file) {
   const auto after = [&what](std::string_view prefix) {
     const bool has = what.starts_with(prefix);
@@ -121,6 +124,10 @@ bool read_kept(std::string_view what, FileCut& file) {
   if (after("size=")) {
     file.size = number_of(what);
     return file.size.has_value();
+  }
+  if (after("destroy=")) {
+    file.destroyed = number_of(what);
+    return file.destroyed.has_value();
   }
   if (after("keep=bytes:")) {
     file.bytes = number_of(what);

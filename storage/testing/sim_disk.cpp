@@ -105,6 +105,7 @@ SimDisk SimDisk::image_of(const Files& files, const Dirs& dirs,
   image.durable_dirs_ = image.dirs_;
   image.removed_ = removed_;
   image.root_ = root_;
+  image.sectors_ = sectors_;
   return image;
 }
 
@@ -154,6 +155,7 @@ SimDisk SimDisk::after_kill() const {
   image.unsynced_ = unsynced_;
   image.removed_ = removed_;
   image.root_ = root_;
+  image.sectors_ = sectors_;
   return image;
 }
 

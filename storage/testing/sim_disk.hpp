@@ -84,6 +84,14 @@ struct NameChange {
   InodePtr file;  // null: a directory
 };
 
+/// Of the simulated device.
+struct SectorModel {
+  std::uint64_t bytes = 512;  // as it reports them
+  /// A power cut may turn a whole sector of the Raft log to garbage if an un-synced write or truncation
+  /// touches it, with whatever was synced in it before.
+  bool destructible = false;
+};
+
 /// Movable, not copyable: copies are made on purpose, by the functions that say what they keep. Paths are
 /// absolute and without a slash at the end. "/" always exists.
 class SimDisk {
@@ -94,6 +102,10 @@ class SimDisk {
   SimDisk() = default;
   SimDisk(SimDisk&&) = default;
   SimDisk& operator=(SimDisk&&) = default;
+
+  /// Kept by images.
+  void set_sectors(const SectorModel& sectors) { sectors_ = sectors; }
+  const SectorModel& sectors() const { return sectors_; }
 
   // --- What a machine finds later
   SimDisk after_power_failure(const PowerFailure& failure = {}) const;
@@ -191,6 +203,7 @@ class SimDisk {
   /// The newest removed file of each class: its space is used again.
   std::array<Content, kFileClasses> removed_;
   std::string root_;
+  SectorModel sectors_;
 };
 
 inline constexpr std::uint64_t kDiskBlockBytes = 4096;

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "storage/fs/sector_size.hpp"
 #include "storage/testing/faults.hpp"
 #include "storage/testing/sim_disk.hpp"
 
@@ -28,11 +29,12 @@ struct DiskFault {
   std::string in_name;    // only files whose path contains this
 };
 
-class SimFs : public rocksdb::FileSystem {
+class SimFs : public rocksdb::FileSystem, public storage::SectorSource {
  public:
   /// `disk` must live longer.
   explicit SimFs(SimDisk& disk) : disk_(disk) {}
   const char* Name() const override { return "KiwiSimFs"; }
+  std::uint64_t reported_sector_bytes(const std::string&) const override { return disk_.sectors().bytes; }
 
   // --- Switches; any of them may be used at any time
   /// Armed faults by name (faults.hpp). slow and hang do nothing here: RocksDB must not wait in the only

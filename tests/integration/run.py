@@ -83,6 +83,7 @@ TESTS = [
     Test("load_generator", 60),
     Test("manual", 60),
     Test("feature_levels", 180),
+    Test("large_sectors", 180),
     Test("clock_steps", 180, in_quick=False, lane="waits"),
     Test("mass_expiry", 120),
     Test("released_data", 120),

@@ -21,8 +21,10 @@ std::uint64_t salt_of(const RecordPlace& place) {
   return place.salt + place.segment * 0x9e3779b97f4a7c15ull + place.offset * 0xd1b54a32d192ed03ull;
 }
 
-std::uint64_t up_to_sector(std::uint64_t bytes) {
-  return (bytes + kRecordSector - 1) / kRecordSector * kRecordSector;
+/// No header is all zeroes: its serial is at least 1.
+bool is_padding_at(std::string_view bytes, std::uint64_t at) {
+  return at < bytes.size() &&
+         bytes.substr(at, kRecordHeaderBytes).find_first_not_of('\0') == std::string_view::npos;
 }
 
 tl::unexpected<DecodeError> bad(std::string what) { return tl::unexpected(DecodeError{std::move(what)}); }
@@ -78,15 +80,17 @@ Decoded<std::string_view> head_in(std::string_view body) {
 }
 
 void RecordWriter::begin(const LogState& state, std::string_view head, std::size_t entries,
-                         std::size_t payload_bytes) {
+                         std::size_t payload_bytes, std::uint64_t pad_to) {
   if (bytes_.capacity() > kKeptBytes) {
     bytes_ = {};
   }
   bytes_.clear();
   bounds_.clear();
+  pad_to_ = pad_to;
   const auto bytes =
       up_to_sector(kRecordHeaderBytes + kStateBytes + sizeof(Length) + head.size() +
-                   entries * (sizeof(Length) + kEntryFixedBytes) + payload_bytes + sizeof(Length));
+                       entries * (sizeof(Length) + kEntryFixedBytes) + payload_bytes + sizeof(Length),
+                   pad_to);
   if (bytes > bytes_.capacity()) {
     bytes_.reserve(bytes);
   }
@@ -117,7 +121,7 @@ void RecordWriter::add(const Entry& entry) {
 }
 
 std::string_view RecordWriter::finish(const RecordPlace& place) {
-  bytes_.resize(up_to_sector(bytes_.size() + sizeof(Length)));
+  bytes_.resize(up_to_sector(bytes_.size() + sizeof(Length), pad_to_));
   bytes_.replace(0, kRecordHeaderBytes,
                  sealed_header(header_, std::string_view(bytes_).substr(kRecordHeaderBytes), place));
   return bytes_;
@@ -139,10 +143,13 @@ Decoded<Entry> EntryWalk::next() {
       at_ += length;
       return entry;
     }
-    // The record ends here.
+    // The record's entries end here. Should a zeroed record pass for padding, the caller misses its indexes.
+    at_ = up_to_sector(place_.offset + at_ + sizeof(Length)) - place_.offset;
+    while (is_padding_at(all, at_)) {
+      at_ += kRecordSector;
+    }
     auto place = place_;
-    place.offset = up_to_sector(place_.offset + at_ + sizeof(Length));
-    at_ = place.offset - place_.offset;
+    place.offset += at_;
     const auto header = header_at(at_ < all.size() ? all.substr(at_) : std::string_view(), place);
     if (!header) {
       return bad("the record behind the one before is missing");

@@ -1,7 +1,7 @@
 #pragma once
 
-// What a segment of the log consists of (log format 5). One record is one write: it is synced before the next
-// one begins, and begins at a sector, so that a power failure tears the newest record and no other.
+// What a segment of the log consists of (log formats 5 and 6). One record is one write: it is synced before
+// the next one begins, and begins at a sector, so that a power failure tears the newest record and no other.
 //
 //   header   seal of the other 40 bytes u64 | seal of the body u64 | serial u64 | index of its first entry,
 //   or
@@ -12,6 +12,10 @@
 //            zeroes up to the next sector, 4 at least
 //
 // Integers are little-endian; text is u32 length and bytes.
+//
+// In format 5 a sector is 512 bytes. In format 6 the zeroes may go on to any later multiple of 512, so that a
+// writer can fill the sectors of its device. That is the only difference, and a reader needs to know neither
+// the format nor the device.
 //
 // Entries take the place of those that the log had from the first of them on. Without entries what the state
 // says is the last one goes on being it, and what was behind it is gone.
@@ -32,8 +36,13 @@
 
 namespace kiwi::storage {
 
+/// Every record begins and ends at a multiple of this.
 inline constexpr std::uint64_t kRecordSector = 512;
 inline constexpr std::size_t kRecordHeaderBytes = 48;
+
+inline std::uint64_t up_to_sector(std::uint64_t bytes, std::uint64_t sector = kRecordSector) {
+  return (bytes + sector - 1) / sector * sector;
+}
 
 /// Where a record lies. `salt`: of the directory (log_marker.hpp).
 struct RecordPlace {
@@ -69,7 +78,9 @@ Decoded<std::string_view> head_in(std::string_view body);
 class RecordWriter {
  public:
   /// `state`: of the log with this record. For entries whose payloads have so many bytes together.
-  void begin(const LogState& state, std::string_view head, std::size_t entries, std::size_t payload_bytes);
+  /// The record is padded to a multiple of `pad_to`, itself one of kRecordSector.
+  void begin(const LogState& state, std::string_view head, std::size_t entries, std::size_t payload_bytes,
+             std::uint64_t pad_to = kRecordSector);
   /// Requires the entry behind the one before.
   void add(const Entry& entry);
   /// The whole record, for this place and no other. Valid until the next begin().
@@ -82,6 +93,7 @@ class RecordWriter {
  private:
   std::string bytes_;
   RecordHeader header_;
+  std::uint64_t pad_to_ = kRecordSector;
   std::vector<std::uint64_t> bounds_;
 };
 

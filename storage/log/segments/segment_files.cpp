@@ -102,11 +102,24 @@ std::unique_ptr<SegmentFile> SegmentFiles::from_spare(const std::string& path) {
 }
 
 void SegmentFiles::cut(std::uint64_t number, std::uint64_t end) {
+  std::uint64_t size = 0;
   std::unique_ptr<rocksdb::FSWritableFile> file;
-  if (env_.GetFileSystem()->ReopenWritableFile(path_of(number), {}, &file, nullptr).ok()) {
+  // To make a file longer would write its last block again.
+  if (env_.GetFileSize(path_of(number), &size).ok() && size > end &&
+      env_.GetFileSystem()->ReopenWritableFile(path_of(number), {}, &file, nullptr).ok()) {
     file->Truncate(end, {}, nullptr).PermitUncheckedError();
     file->Close({}, nullptr).PermitUncheckedError();
   }
+}
+
+rocksdb::Status SegmentFiles::sync(std::uint64_t number) {
+  std::unique_ptr<rocksdb::FSWritableFile> file;
+  rocksdb::Status status = env_.GetFileSystem()->ReopenWritableFile(path_of(number), {}, &file, nullptr);
+  if (status.ok()) {
+    status = file->Sync({}, nullptr);
+    file->Close({}, nullptr).PermitUncheckedError();
+  }
+  return status;
 }
 
 void SegmentFiles::release(std::uint64_t number) {

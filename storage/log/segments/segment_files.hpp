@@ -65,8 +65,10 @@ class SegmentFiles {
 
   /// An empty segment, whose name is durable.
   rocksdb::Status begin(std::uint64_t number, std::unique_ptr<SegmentFile>& out);
-  /// Nobody needs what lies behind `end` of this one any more.
+  /// Nobody needs what lies behind `end` of this one any more. A shorter one stays as it is.
   void cut(std::uint64_t number, std::uint64_t end);
+  /// Of one that is not written any more: nothing of it waits in the page cache afterwards.
+  rocksdb::Status sync(std::uint64_t number);
   /// Nobody needs this one any more, whatever happens.
   void release(std::uint64_t number);
   /// What is released from now on may be used again. What a start finds superfluous is not: it may hold what

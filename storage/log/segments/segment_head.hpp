@@ -1,6 +1,6 @@
 #pragma once
 
-// What the first record of each segment says besides (log format 5), so that no segment before it is needed
+// What the first record of each segment says besides, so that no segment before it is needed
 // for anything but the entries there. Whoever changes any of it begins a segment.
 
 #include <cstdint>

@@ -6,8 +6,10 @@
 
 #include "messages/assert.hpp"
 #include "messages/fault_points.hpp"
+#include "messages/feature_level.hpp"
 #include "storage/fs/disk_space.hpp"
 #include "storage/fs/log_files.hpp"
+#include "storage/fs/sector_size.hpp"
 #include "storage/fs/storage_status.hpp"
 #include "storage/fs/zeroed_ahead.hpp"
 #include "storage/log/entry_census.hpp"
@@ -20,8 +22,11 @@ constexpr Doing kReading{StorageSubject::log, StorageVerb::read, StorageOutcome:
 constexpr Doing kWriting{StorageSubject::log, StorageVerb::write, StorageOutcome::unknown};
 constexpr Doing kIdentifying{StorageSubject::identity, StorageVerb::write, StorageOutcome::not_written};
 
-/// Of a record, besides its entries: the header, the state, a filler.
-constexpr std::uint64_t kAtMostBesides = 1u << 10;
+/// Of a record, besides its entries and its padding: the header, the state.
+constexpr std::uint64_t kAtMostBesides = 512;
+
+/// The first format whose records fill the sectors of the device.
+constexpr std::uint32_t kSectorFormat = 6;
 
 /// Null: the one that is given does.
 std::unique_ptr<rocksdb::Env> own_env(const LogStoreOptions& options) {
@@ -65,17 +70,13 @@ SegmentLog::SegmentLog(const LogStoreOptions& options, const LogMarker& marker,
     : own_env_(std::move(own_env)),
       options_(options),
       env_(own_env_ ? *own_env_ : *options.env),
-      salt_(marker.salt),
+      marker_(marker),
       lock_(std::move(lock)),
       files_(env_, options.dir),
       reader_(env_, options.dir, marker.salt),
       scrub_(env_, options.dir, marker.salt) {}
 
-SegmentLog::~SegmentLog() {
-  if (file_) {
-    file_->close();
-  }
-}
+SegmentLog::~SegmentLog() { close_segment(); }
 
 Result<std::unique_ptr<SegmentLog>> SegmentLog::make(const LogStoreOptions& options, const LogMarker& marker,
                                                      const Recovered& before) {
@@ -104,6 +105,7 @@ Result<std::unique_ptr<LogStore>> SegmentLog::open(const LogStoreOptions& option
   if (!contents) {
     return tl::unexpected(contents.error());
   }
+  log->sector_bytes_ = sector_bytes(*log->env_.GetFileSystem(), options.dir + "/" + kMarkerFile);
   auto& found = contents->recovered;
   if (found.torn_bytes > 0) {
     KIWI_MARK("log.torn_tail_cut");
@@ -168,7 +170,7 @@ Result<std::unique_ptr<LogStore>> SegmentLog::open(const LogStoreOptions& option
   // Torn or written again, it would be taken for un-synced, and would need its room on the disk.
   if (log->segments_.size() > 1) {
     const auto& before = *std::prev(log->segments_.end(), 2);
-    log->files_.cut(before.segment, before.end);
+    log->files_.cut(before.segment, up_to_sector(before.end, log->alignment()));
   }
   for (const auto number : contents->listed) {
     const bool used = std::any_of(log->segments_.begin(), log->segments_.end(),
@@ -194,12 +196,37 @@ StorageError SegmentLog::poisoned_with(StorageError error) const {
   return error;
 }
 
+std::uint64_t SegmentLog::alignment() const {
+  return marker_.format >= kSectorFormat && !KIWI_MUTANT(log_padded_to_512) ? sector_bytes_ : kRecordSector;
+}
+
+Result<void> SegmentLog::raise_format() {
+  // First: should anything below fail, the newest segment is still not cut within a sector.
+  marker_.format = kSectorFormat;
+  // Older segments were cut within a sector, and the kernel would write that at any later time.
+  for (std::size_t i = 0; alignment() > kRecordSector && i + 1 < segments_.size(); ++i) {
+    const auto number = segments_[i].segment;
+    if (const auto status = files_.sync(number); !status.ok()) {
+      return tl::unexpected(poisoned_with(to_error(status, kWriting, files_.path_of(number))));
+    }
+  }
+  if (const auto written = write_marker(env_, options_.dir, marker_); !written) {
+    return tl::unexpected(poisoned_with(make_error(kWriting, written.error().kind, written.error().cause)));
+  }
+  return {};
+}
+
+void SegmentLog::close_segment() {
+  // close() cuts the preallocated zeroes, and a cut within a sector writes that sector. They do no harm.
+  if (file_ && file_->end() % alignment() == 0) {
+    file_->close();
+  }
+  file_.reset();
+}
+
 rocksdb::Status SegmentLog::begin_segment(const LogShape& next, const Names& names, const SegmentEnd& before,
                                           std::string& head) {
-  if (file_) {
-    file_->close();
-    file_.reset();
-  }
+  close_segment();
   if (auto status = files_.begin(next_segment_, file_); !status.ok()) {
     return status;
   }
@@ -220,11 +247,12 @@ Result<void> SegmentLog::put(LogShape next, const std::vector<const Entry*>& ent
   const auto segment = begins ? next_segment_ : segments_.back().segment;
   std::uint64_t begin = 0;
   if (status.ok()) {
-    record_.begin(next.state, head, entries.size(), payload_bytes);
+    record_.begin(next.state, head, entries.size(), payload_bytes, alignment());
     for (const auto* entry : entries) record_.add(*entry);
     begin = file_->end();
-    status = file_->write(record_.finish({salt_, segment, begin}));
+    status = file_->write(record_.finish({marker_.salt, segment, begin}));
     if (status.ok() && !KIWI_MUTANT(log_sync_skipped)) {
+      KIWI_MARK("log.unsynced");
       status = file_->sync();
     }
   }
@@ -284,7 +312,7 @@ bool SegmentLog::is_plain(std::uint64_t bytes) const {
     return false;
   }
   const auto begin = file_->end();
-  const auto end = begin + bytes + kAtMostBesides;
+  const auto end = begin + bytes + kAtMostBesides + alignment();
   // Zeroes that are written aside may end between two of these places. Only where that thread is half a
   // stretch late does a plain write meet their end, and it then writes less than a stretch of them.
   return begin / kZeroedAheadBytes == end / kZeroedAheadBytes && end < options_.segment_bytes;
@@ -297,6 +325,16 @@ std::optional<Result<LogId>> SegmentLog::write_group(const std::vector<LogWrite>
   if (group.empty()) {
     return shape_.state.last;
   }
+  if (marker_.format < kSectorFormat && std::any_of(group.begin(), group.end(), [](const LogWrite& step) {
+        return step.feature_level >= kFeatureLevel3;
+      })) {
+    if (!may_wait) {
+      return std::nullopt;
+    }
+    if (auto raised = raise_format(); !raised) {
+      return tl::unexpected(raised.error());
+    }
+  }
   auto next = shape_;
   ++next.state.serial;
   bool binds = false;
@@ -308,7 +346,7 @@ std::optional<Result<LogId>> SegmentLog::write_group(const std::vector<LogWrite>
     for (const auto& entry : step.entries) payload_bytes += entry.payload.size();
   }
   const bool begins =
-      binds || file_->end() >= options_.segment_bytes ||
+      binds || file_->end() >= options_.segment_bytes || file_->end() % alignment() != 0 ||
       (!next.members.is_same_as(shape_.members) && next.members->base != shape_.members->base);
   if (begins && !may_wait) {
     return std::nullopt;

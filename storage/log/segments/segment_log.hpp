@@ -1,10 +1,13 @@
 #pragma once
 
-// A log store that consists of segments: log format 5 (record.hpp draws it).
+// A log store that consists of segments: log formats 5 and 6 (record.hpp draws it).
 //
 // A write is one record and one sync. The newest segment is written until it is full, or until something
 // changes that every segment says at its beginning (segment_head.hpp). Segments whose entries are all purged
 // are removed or used again (segment_files.hpp).
+//
+// In format 6 no write touches a sector of the device that holds an earlier record: records fill whole
+// sectors, so the preallocated zeroes begin at one, too, and no file is cut within one.
 
 #include <rocksdb/env.h>
 
@@ -71,13 +74,19 @@ class SegmentLog final : public LogStore {
   /// The first record of a segment, behind `before`.
   rocksdb::Status begin_segment(const LogShape& next, const Names& names, const SegmentEnd& before,
                                 std::string& head);
+  /// Changes to format 6.
+  Result<void> raise_format();
+  /// What records are padded to, and where files may be cut.
+  std::uint64_t alignment() const;
+  void close_segment();
   void release_older();
   StorageError poisoned_with(StorageError error) const;
 
   const std::unique_ptr<rocksdb::Env> own_env_;  // null: another's is used
   const LogStoreOptions options_;
   rocksdb::Env& env_;
-  const std::uint64_t salt_;
+  LogMarker marker_;
+  std::uint64_t sector_bytes_ = kRecordSector;  // of the device
   const std::optional<DirLock> lock_;
   SegmentFiles files_;
   mutable SegmentReader reader_;

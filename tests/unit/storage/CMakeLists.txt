@@ -31,6 +31,9 @@ kiwi_test(storage_verify_log_test
 kiwi_test(storage_log_power_failure_test
   SOURCES log/log_power_failure_test.cpp
   LINK kiwi::storage kiwi::storage_testing)
+kiwi_test(storage_log_sectors_test
+  SOURCES log/log_sectors_test.cpp fs/sector_size_test.cpp
+  LINK kiwi::storage kiwi::storage_testing)
 kiwi_test(storage_new_cluster_test
   SOURCES log/new_cluster_test.cpp
   LINK kiwi::storage kiwi::storage_testing)
