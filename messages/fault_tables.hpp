@@ -55,6 +55,10 @@ struct MutantRow {
   X(majority_off_by_one,         "K01", "one vote or acknowledgement less than a majority is enough")               \
   X(vote_forgotten,              "K02", "a restarted node does not know its vote")                                  \
   X(second_vote,                 "K03", "a node votes for whoever asks, also twice in a term")                      \
+  X(vote_counted_twice,          "K90", "a vote that arrives twice is counted twice")                               \
+  X(pre_vote_stands_back,        "K91", "a node that grants a pre-vote puts off its own campaign")                  \
+  X(transfer_never_aborted,      "K92", "a leadership transfer waits for its target for ever")                      \
+  X(snapshot_waits_for_all,      "K93", "no snapshot is built while some follower does not answer")                 \
   X(vote_ignores_log,            "K04", "a vote is granted to a shorter log")                                       \
   X(conflict_kept,               "K05", "a follower keeps its entry where the leader has another")                  \
   X(previous_unchecked,          "K06", "a follower appends without comparing the entry before")                    \

@@ -12,6 +12,14 @@ namespace kiwi::raft {
 namespace {
 /// Election time-outs that a node without room waits instead of one.
 constexpr std::uint32_t kPatienceWithoutRoom = 3;
+
+/// Votes are a set, so the mutant that counts one twice enters it under another voter's id.
+NodeId first_not_in(const std::vector<NodeId>& voters, const std::vector<NodeId>& grants) {
+  for (const NodeId id : voters)
+    if (std::find(grants.begin(), grants.end(), id) == grants.end())
+      return id;
+  return NodeId(0);
+}
 }  // namespace
 
 /// A node that its newest membership leaves out stands all the same as long as it does not know that to be
@@ -311,6 +319,8 @@ void Core::handle(NodeId from, const VoteRequest& m) {
     answer.granted = m.term > vote_.term && log_is_enough && !too_early && could_vote && !goes_first &&
                      role_ != Role::leader;
     answer.term = answer.granted ? m.term : vote_.term;
+    if (KIWI_MUTANT(pre_vote_stands_back) && answer.granted)
+      stand_back_until_ticks_ = now_ticks_ + 2 * std::uint64_t{options_.election_ticks_max};
     if (!log_is_enough)
       KIWI_MARK("prevote.old_log");
     if (too_early)
@@ -383,6 +393,8 @@ void Core::handle(NodeId from, const VoteResponse& m) {
   auto& grants = m.pre_vote ? pre_grants_ : grants_;
   if (std::find(grants.begin(), grants.end(), from) == grants.end())
     grants.push_back(from);
+  else if (KIWI_MUTANT(vote_counted_twice) && !m.pre_vote)
+    grants.push_back(first_not_in(membership().voters, grants));
   count_votes();
 }
 

@@ -88,6 +88,9 @@ void Core::want_snapshot(Progress& p) {
     return;  // this leader's own state is lost
   if (p.room() != DiskRoom::enough)
     return;  // a snapshot takes the room of another state
+  const auto silent = [&](const Progress& f) { return !f.active(now_ticks_, options_.election_ticks_max); };
+  if (KIWI_MUTANT(snapshot_waits_for_all) && std::any_of(progress_.begin(), progress_.end(), silent))
+    return;
   KIWI_MARK("snapshot.wanted");
   p.offer_moved(now_ticks_);
   out_.snapshots_wanted.push_back({p.node(), least_for(p)});

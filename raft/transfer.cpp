@@ -92,7 +92,7 @@ void Core::tick_transfer() {
       end_transfer(TransferEnd::Outcome::unknown);
     return;
   }
-  if (age >= options_.election_ticks_max) {
+  if (age >= options_.election_ticks_max && !KIWI_MUTANT(transfer_never_aborted)) {
     KIWI_MARK("transfer.aborted");
     ++counters_.transfers_aborted;
     end_transfer(TransferEnd::Outcome::aborted);

@@ -27,6 +27,7 @@ kiwi_program(kiwi-fault
     main.cpp
     mutant.cpp
     process_runs.cpp
+    progress_watch.cpp
     report_folder.cpp
     scratch.cpp
     shrink_runs.cpp

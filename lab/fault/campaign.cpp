@@ -174,30 +174,36 @@ Campaign run_campaign(const std::vector<script::Scenario>& cases, CampaignOption
       return to_line(summary);
     }
   };
-  const bool started = run_jobs(cases.size(), std::max<std::size_t>(options.jobs, 1), work,
-                                [&](std::size_t i, const std::string& result, const std::string& died) {
-                                  Summary summary;
-                                  if (died.empty()) {
-                                    summary = summary_from(result);
-                                  } else {
-                                    // An assertion of the product, most likely: that is a failure that was
-                                    // found.
-                                    summary.verdict = {Outcome::fail, "died", died};
-                                  }
-                                  summary.scenario = cases[i].name;
-                                  summary.which = cases[i].which;
-                                  summary.seed = script::cluster_settings(cases[i]).seed;
-                                  count(campaign, summary, options.skip_unsupported);
-                                  campaign.twice += options.twice ? 1 : 0;
-                                  if (options.every_line || summary.verdict.outcome != Outcome::pass) {
-                                    std::cout << to_text(summary) << std::endl;
-                                  }
-                                  if (progress && Clock::now() - shown > std::chrono::seconds(5)) {
-                                    shown = Clock::now();
-                                    std::cerr << campaign.runs << " of " << cases.size() << " runs, "
-                                              << since(start).count() / 1000 << " s" << std::endl;
-                                  }
-                                });
+  const auto done = [&](std::size_t i, const std::string& result, const std::string& died) {
+    Summary summary;
+    if (died.empty()) {
+      summary = summary_from(result);
+    } else {
+      // An assertion of the product, most likely: that is a failure that was found.
+      summary.verdict = {Outcome::fail, "died", died};
+    }
+    summary.scenario = cases[i].name;
+    summary.which = cases[i].which;
+    summary.seed = script::cluster_settings(cases[i]).seed;
+    count(campaign, summary, options.skip_unsupported);
+    campaign.twice += options.twice ? 1 : 0;
+    if (options.every_line || summary.verdict.outcome != Outcome::pass) {
+      std::cout << to_text(summary) << std::endl;
+    }
+    if (progress && Clock::now() - shown > std::chrono::seconds(5)) {
+      shown = Clock::now();
+      std::cerr << campaign.runs << " of " << cases.size() << " runs, " << since(start).count() / 1000 << " s"
+                << std::endl;
+    }
+  };
+  const auto enough = [&] {
+    return options.fail_fast && (campaign.worst == Outcome::fail || campaign.worst == Outcome::error);
+  };
+  const bool started = run_jobs(cases.size(), std::max<std::size_t>(options.jobs, 1), work, done, enough);
+  if (started && campaign.runs < cases.size()) {
+    std::cout << "stopped at the first failure, after " << campaign.runs << " of " << cases.size() << " runs"
+              << std::endl;
+  }
   if (!started) {
     std::cerr << "kiwi-fault: no process could be started\n";
     campaign.worst = Outcome::error;

@@ -25,6 +25,8 @@ struct CampaignOptions {
   std::size_t jobs = 1;
   /// Each case runs a second time; another trace hash is an error of the laboratory.
   bool twice = false;
+  /// No run begins after one has failed, or has ended in an error.
+  bool fail_fast = false;
   /// Where folders of runs go; only of those that did not pass, unless `keep_all`.
   std::string report = "kiwi-fault-runs";
   bool keep_all = false;
@@ -38,6 +40,8 @@ struct CampaignOptions {
   std::uint64_t min_faults = 0;
   Time min_simulated{0};
 };
+
+inline constexpr const char* kFailFastHelp = "Begin no more runs after one has failed or ended in an error";
 
 struct Campaign {
   std::vector<Summary> summaries;                 // of all runs, as they ended; without their marks

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <chrono>
 #include <iostream>
 #include <memory>
@@ -42,6 +43,7 @@ int fuzz(FuzzArguments& arguments) {
     script::ParseOptions options;
     // The script keeps some seconds for itself at both ends of the random block.
     options.params["faults"] = std::to_string(arguments.seconds - 3) + "s";
+    options.params["lasting"] = std::to_string(std::min<std::uint64_t>(arguments.seconds / 3, 20)) + "s";
     arguments.campaign.min_simulated = std::chrono::seconds(arguments.seconds);
     cases = cases_of_text("stock.scenario", std::string(kStockScenario), *seeds, options);
   } else {
@@ -66,7 +68,7 @@ int fuzz(FuzzArguments& arguments) {
       return error("kiwi-fault: " + written.error());
     }
   }
-  if (arguments.canaries && arguments.mutant.empty()) {
+  if (arguments.canaries && arguments.mutant.empty() && campaign.runs == cases->size()) {
     const Canaries canaries = run_canaries(*cases, arguments.campaign.jobs);
     std::cout << "canaries: " << canaries.reported << " of " << canaries.runs << " reported\n";
     for (const std::string& silent : canaries.silent) {
@@ -89,7 +91,9 @@ void add_fuzz_command(CLI::App& app, int& exit) {
   CLI::App* command =
       app.add_subcommand("fuzz", "Run the stock campaign: random faults, one run for each seed");
   command->add_option("--seeds", arguments->seeds, "Seeds to run: A..B")->capture_default_str();
-  command->add_option("--seconds", arguments->seconds, "Simulated time of a run, of the stock campaign only")
+  command
+      ->add_option("--seconds", arguments->seconds,
+                   "Simulated time of short faults in a run, of the stock campaign only")
       ->check(CLI::Range(10, 100000))
       ->capture_default_str();
   command->add_option("--scenario", arguments->file, "This scenario instead of the stock campaign");
@@ -106,6 +110,7 @@ void add_fuzz_command(CLI::App& app, int& exit) {
       ->add_option("--report", arguments->campaign.report, "Folder for the folders of runs that do not pass")
       ->capture_default_str();
   command->add_option("--tally", arguments->tally, kTallyHelp);
+  command->add_flag("--fail-fast", arguments->campaign.fail_fast, kFailFastHelp);
   command->add_flag("--twice", arguments->campaign.twice, "Run each seed twice and compare the traces");
   command->add_flag("!--no-canaries", arguments->canaries,
                     "Leave out the runs, one in a hundred, with a lie built in that must be reported");

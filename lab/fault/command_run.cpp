@@ -138,6 +138,7 @@ void add_run_command(CLI::App& app, int& exit) {
   command->add_flag("--skip-unsupported", arguments->campaign.skip_unsupported,
                     "Scripts that the backend cannot play do not count in the exit code beside others");
   command->add_option("--tally", arguments->tally, kTallyHelp);
+  command->add_flag("--fail-fast", arguments->campaign.fail_fast, kFailFastHelp);
   command->add_flag("--twice", arguments->campaign.twice, "Run each case twice and compare the traces");
   command->add_flag("--shrink", arguments->shrink,
                     "Make each script that failed on the simulator small: shrunk.scenario in its folder");

@@ -119,10 +119,12 @@ std::string why_ended(pid_t pid) {
 }  // namespace
 
 bool run_jobs(std::size_t count, std::size_t jobs, const std::function<std::string(std::size_t)>& work,
-              const std::function<void(std::size_t, const std::string&, const std::string&)>& done) {
+              const std::function<void(std::size_t, const std::string&, const std::string&)>& done,
+              const std::function<bool()>& enough) {
   const StopSignals signals;
   std::vector<Worker> workers;
   std::size_t next = 0;
+  const auto more = [&] { return next < count && !(enough && enough()); };
   const auto pids = [&workers] {
     std::vector<pid_t> all;
     for (const Worker& worker : workers) {
@@ -169,16 +171,20 @@ bool run_jobs(std::size_t count, std::size_t jobs, const std::function<std::stri
         alive = read_all(worker.socket, result.data(), size);
       }
       const std::size_t index = worker.doing;
-      if (alive && next < count && give(worker, next)) {
-        ++next;
+      if (alive) {
         done(index, result, "");
+      }
+      if (alive && more() && give(worker, next)) {
+        ++next;
         continue;
       }
       close(worker.socket);
       const std::string died = why_ended(worker.pid);
       workers.erase(workers.begin() + static_cast<std::ptrdiff_t>(i));
-      done(index, result, alive ? "" : died);
-      if (next < count && !hire()) {
+      if (!alive) {
+        done(index, result, died);
+      }
+      if (more() && !hire()) {
         return false;
       }
     }

@@ -4,6 +4,7 @@
 #include <memory>
 #include <set>
 
+#include "lab/fault/progress_watch.hpp"
 #include "lab/invariants/invariants.hpp"
 #include "lab/script/settings.hpp"
 #include "lab/world/world.hpp"
@@ -114,7 +115,11 @@ WorldOptions options_of(const script::Scenario& scenario) {
 MakeBackend make_sim_backend() {
   return [](const script::Scenario& scenario,
             Listener& listener) -> tl::expected<std::unique_ptr<Backend>, std::string> {
-    return std::make_unique<World>(options_of(scenario), listener);
+    auto world = std::make_unique<World>(options_of(scenario), listener);
+    if (const Time bound = script::cluster_settings(scenario).progress; bound > Time{0}) {
+      demand_progress(*world, bound);
+    }
+    return world;
   };
 }
 

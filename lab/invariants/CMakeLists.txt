@@ -7,6 +7,7 @@ kiwi_library(lab_invariants
     invariants.cpp
     ledger.cpp
     log_checks.cpp
+    progress_checks.cpp
     resource_checks.cpp
     state_checks.cpp
     texts.cpp

@@ -63,6 +63,9 @@ const std::vector<Invariant>& all_invariants() {
       {Check::vote_by_log, "a vote is for a log that is as good", Group::raft},
       {Check::match_is_acknowledged, "a leader counts what was acknowledged in its term", Group::raft},
       {Check::purged_is_durable, "what is purged is in the durable data", Group::storage},
+      {Check::majority_is_led, "a healthy majority has a leader", Group::raft},
+      {Check::transfer_ends, "a leadership transfer ends", Group::raft},
+      {Check::member_catches_up, "a member of a healthy majority catches up", Group::raft},
   };
   return kAll;
 }

@@ -60,6 +60,9 @@ enum class Check : std::uint8_t {
   vote_by_log = 47,
   match_is_acknowledged = 48,
   purged_is_durable = 49,
+  majority_is_led = 50,
+  transfer_ends = 51,
+  member_catches_up = 52,
 };
 
 struct Invariant {

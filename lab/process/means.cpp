@@ -28,8 +28,9 @@ struct Walk {
   }
 
   void block(const script::Block& block) {
-    for (const auto& [verb, weight] : block.when.faults) {
-      verbs.insert(verb);
+    for (const auto& [name, weight] : block.when.faults) {
+      const auto parts = script::verbs_of_drawn(name);
+      verbs.insert(parts.begin(), parts.end());
     }
     for (const auto& event : block.when.event) {
       if (event.kind == script::Event::Kind::disk) {
@@ -117,6 +118,9 @@ std::vector<std::string> lacking(const script::Scenario& scenario, const Means& 
   }
   if (settings.flush_distance != usual.flush_distance) {
     missing.emplace_back("flush-distance=");  // no flag of a node
+  }
+  if (settings.progress != usual.progress) {
+    missing.emplace_back("progress=");  // needs the inside of the nodes
   }
   if (!means.fault_build) {
     const auto differs = [&](const char* key, bool changed) {

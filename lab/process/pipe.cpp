@@ -80,8 +80,7 @@ void Pipe::admit(CutFrame frame) {
   }
   const bool message = is_message(frame.kind);
   const bool alone = link_.lossy && message;
-  if (take_one(f.drop_next, frame.kind) ||
-      (f.drop.concern(frame.kind) && happens(link_.drop.next(), f.drop.p)) ||
+  if (take_one(f.drop_next, frame.kind) || hits(f.drop, frame.kind, link_.drop) ||
       (alone && link_.loss > 0 && happens(link_.drop.next(), link_.loss))) {
     ++counts_.dropped;
     if (alone) {
@@ -103,19 +102,17 @@ void Pipe::admit(CutFrame frame) {
       ++counts_.newer;
     }
   }
-  if (f.corrupt.concern(frame.kind) && happens(link_.corrupt.next(), f.corrupt.p)) {
+  if (hits(f.corrupt, frame.kind, link_.corrupt)) {
     ++counts_.corrupted;
     const auto bit = below(link_.corrupt.next(), frame.bytes.size() * 8);
     frame.bytes[bit / 8] = static_cast<char>(frame.bytes[bit / 8] ^ (1 << (bit % 8)));
   }
-  if (message && (take_one(f.duplicate_next, frame.kind) ||
-                  (f.duplicate.concern(frame.kind) && happens(link_.duplicate.next(), f.duplicate.p)) ||
+  if (message && (take_one(f.duplicate_next, frame.kind) || hits(f.duplicate, frame.kind, link_.duplicate) ||
                   (link_.double_odds > 0 && happens(link_.duplicate.next(), link_.double_odds)))) {
     ++counts_.duplicated;
     queue(frame.kind, frame.bytes, true);
   }
-  const bool overtaken =
-      message && f.reorder.concern(frame.kind) && happens(link_.reorder.next(), f.reorder.p);
+  const bool overtaken = message && hits(f.reorder, frame.kind, link_.reorder);
   counts_.reordered += overtaken ? 1 : 0;
   queue(frame.kind, std::move(frame.bytes), !overtaken);
 }
@@ -134,8 +131,10 @@ Time Pipe::due(std::string_view kind, std::size_t bytes, bool in_order) {
   if (link_.latency.second > Time{0}) {
     at += link_.latency.first + draw(link_.latency.second - link_.latency.first);
   }
-  if (f.delay.second > Time{0} && (f.delay_kind == "any" || f.delay_kind == kind)) {
-    at += f.delay.first + draw(f.delay.second - f.delay.first);
+  for (const auto key : {std::string_view("any"), kind}) {
+    if (const auto [least, most] = f.delay.of(key); most > Time{0}) {
+      at += least + draw(most - least);
+    }
   }
   if (f.jitter > Time{0}) {
     at += draw(f.jitter);

@@ -53,8 +53,8 @@ class ProcessBackend::Impl {
     bool answered = false;
     /// Commands of the control socket that a new life needs again.
     std::vector<std::string> clock, disk;
-    /// `crash-at` of the control socket; empty: none.
-    std::string crash_at;
+    /// `crash-at` lines of the control socket.
+    std::vector<std::string> crash_at;
     std::uint64_t log_read = 0;  // how much of its log was looked at
   };
 

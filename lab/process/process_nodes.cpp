@@ -142,10 +142,7 @@ tl::expected<void, std::string> ProcessBackend::Impl::start_node(Node& node) {
     for (const auto& line : usual_disk()) {
       add("--at-start", line);
     }
-    if (!node.crash_at.empty()) {
-      add("--at-start", node.crash_at);
-    }
-    for (const auto* lines : {&node.clock, &node.disk}) {
+    for (const auto* lines : {&node.crash_at, &node.clock, &node.disk}) {
       for (const auto& line : *lines) {
         add("--at-start", line);
       }

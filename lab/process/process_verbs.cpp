@@ -270,11 +270,15 @@ tl::expected<bool, std::string> ProcessBackend::Impl::crash_at(Node& n, const sc
   }
   const bool none = word(action, 0) == "none";
   const bool any = !n.crash_at.empty();
-  n.crash_at = none ? std::string() : "crash-at " + word(action, 0) + " " + option(action, "nth", "1");
+  if (none) {
+    n.crash_at.clear();
+  } else {
+    n.crash_at.push_back("crash-at " + word(action, 0) + " " + option(action, "nth", "1"));
+  }
   if (n.process.up()) {
     // At once, for the answer may come behind the end.
     n.process.kills_itself(!none);
-    if (const auto answer = n.control->ask(none ? "crash-at none" : n.crash_at, kPatience);
+    if (const auto answer = n.control->ask(none ? "crash-at none" : n.crash_at.back(), kPatience);
         !answer && n.process.up()) {
       return tl::unexpected(answer.error());
     }

@@ -9,26 +9,18 @@
 #include <string_view>
 #include <utility>
 
+#include "lab/by_kind.hpp"
 #include "lab/chance.hpp"
 #include "lab/time.hpp"
 #include "messages/ids.hpp"
 
 namespace kiwi::lab {
 
-/// A chance for each frame, perhaps of one kind only.
-struct FrameOdds {
-  double p = 0;
-  std::string kind = "any";
-  bool concern(std::string_view what) const { return p > 0 && (kind == "any" || kind == what); }
-  friend bool operator==(const FrameOdds&, const FrameOdds&) = default;
-};
-
 struct ProxyFaults {
   bool cut = false;
   bool clogged = false;
-  FrameOdds drop, duplicate, reorder, corrupt;
-  std::pair<Time, Time> delay{};
-  std::string delay_kind = "any";
+  ByKind<double> drop, duplicate, reorder, corrupt;
+  ByKind<std::pair<Time, Time>> delay;
   Time jitter{0};
   std::uint64_t bandwidth = 0;                                       // bytes per second; 0: no limit
   std::uint64_t slice = 0;                                           // pieces of so many bytes; 0: whole

@@ -30,12 +30,12 @@ bool set_fault(ProxyFaults& f, const script::Action& action) {
     (verb == "drop"        ? f.drop
      : verb == "duplicate" ? f.duplicate
      : verb == "reorder"   ? f.reorder
-                           : f.corrupt) = FrameOdds{p.value_or(0), kind};
+                           : f.corrupt)
+        .set(kind, p.value_or(0));
     return p.has_value();
   } else if (verb == "delay") {
     const auto range = script::read_duration_range(word(action, 0));
-    f.delay = range.value_or(f.delay);
-    f.delay_kind = kind;
+    f.delay.set(kind, range.value_or(f.delay.of(kind)));
     return range.has_value();
   } else if (verb == "jitter") {
     const auto most = script::read_duration(word(action, 0));

@@ -4,6 +4,7 @@ kiwi_library(lab_run
     commands.cpp
     fault_ledger.cpp
     fuzz_draw.cpp
+    fuzz_patterns.cpp
     fuzzer.cpp
     judge.cpp
     load_client.cpp

@@ -19,6 +19,8 @@ struct DrawnFault {
   /// Done so long before the fault itself. `verb` empty: nothing.
   script::Action before;
   Time before_by{0};
+  /// Done right after it: faults of links, which end with it, and commands.
+  std::vector<script::Action> with;
 };
 
 /// At most `room` of `present` are taken away. Nothing: not possible now. Requires a verb with

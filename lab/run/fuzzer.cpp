@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lab/run/fuzz_draw.hpp"
+#include "lab/run/fuzz_patterns.hpp"
 #include "lab/run/member_changes.hpp"
 #include "lab/script/verbs.hpp"
 
@@ -92,19 +93,7 @@ void Fuzzer::change_members() {
     return;
   }
   const NodeId asked = action->nodes.front();
-  Commands::Request request;
-  request.client = action->options.at("as");
-  request.on = action->nodes.front();
-  request.command = action->words;
-  Step step;
-  step.action = std::move(*action);
-  step.action.at = run_.now();
-  run_.record.steps.push_back(std::move(step));
-  run_.commands.execute(std::move(request), [this](const CommandResult& result) {
-    if (result.reply) {
-      configuration_ = std::max(configuration_, configuration_of(*result.reply).value_or(Index{}));
-    }
-  });
+  ask(std::move(*action));
   // A leader that is cut off at this moment has the entry alone: the others take it back, or find it again.
   if (asked == leader_of(run_.views()) && may_go() > 0 && happens(chance.next(), kCutOffAtOnce)) {
     DrawnFault fault;
@@ -118,6 +107,22 @@ void Fuzzer::change_members() {
     fault.action.both_ways = happens(chance.next(), 0.5);
     strike(std::move(fault), draw_time(chance, settings_.lasts.first, settings_.lasts.second));
   }
+}
+
+void Fuzzer::ask(script::Action action) {
+  Commands::Request request;
+  request.client = action.options.at("as");
+  request.on = action.nodes.front();
+  request.command = action.words;
+  Step step;
+  step.action = std::move(action);
+  step.action.at = run_.now();
+  run_.record.steps.push_back(std::move(step));
+  run_.commands.execute(std::move(request), [this](const CommandResult& result) {
+    if (result.reply) {
+      configuration_ = std::max(configuration_, configuration_of(*result.reply).value_or(Index{}));
+    }
+  });
 }
 
 std::vector<NodeId> Fuzzer::present() {
@@ -148,7 +153,9 @@ std::optional<DrawnFault> Fuzzer::draw() {
   ChanceStream chance =
       run_.chance.stream("fuzz " + std::to_string(when_.place.line), verb + " " + std::to_string(++drawn_));
   run_.forget_views();
-  auto drawn = draw_fault(verb, chance, run_.views(), present(), may_go());
+  auto drawn = script::find_verb(verb) != nullptr
+                   ? draw_fault(verb, chance, run_.views(), present(), may_go())
+                   : draw_pattern(verb, chance, run_.views(), may_go());
   if (!drawn || (verb == "flip" && spoilt_)) {
     return std::nullopt;
   }
@@ -203,6 +210,13 @@ void Fuzzer::strike(DrawnFault fault, Time lasts) {
     finish_if_over();
     return;
   }
+  for (const script::Action& action : fault.with) {
+    if (action.verb == "do") {
+      ask(action);
+    } else {
+      run_.perform(action);
+    }
+  }
   if (fault.action.verb == "flip") {
     spoilt_ = fault.action.nodes.front();
   }
@@ -245,13 +259,20 @@ std::vector<script::Action> Fuzzer::ends_of(const DrawnFault& drawn) {
       ends.push_back(std::move(action));
     }
   };
-  if (row->group == "links") {
-    script::Action heal = fault;
-    heal.verb = "heal";
-    heal.words.clear();
-    heal.options.clear();
+  const auto heal = [&](script::Action action) {
+    action.verb = "heal";
+    action.words.clear();
+    action.options.clear();
+    ends.push_back(std::move(action));
+  };
+  for (const script::Action& action : drawn.with) {
+    if (!action.to.empty()) {
+      heal(action);
+    }
+  }
+  if (row->group == "links" || row->group == "one message") {
     if (fault.verb != "swizzle" && fault.verb != "reset" && fault.verb != "half-open") {
-      ends.push_back(std::move(heal));
+      heal(fault);
     }
     return ends;
   }

@@ -37,6 +37,8 @@ class Fuzzer {
   std::size_t may_go();
   bool is_away(const NodeView& view) const;
   void change_members();
+  /// Sends the command of a `do`; any reply will do.
+  void ask(script::Action action);
   std::vector<NodeId> present();
 
   RunState& run_;

@@ -41,7 +41,9 @@ class Needs {
   }
   void block(const Block& block) {
     for (const auto& [name, weight] : block.when.faults) {
-      verb(name);
+      for (const auto& each : verbs_of_drawn(name)) {
+        verb(each);
+      }
     }
     for (const auto& statement : block.body) {
       if (const auto* call = std::get_if<VerbCall>(&statement.value)) {

@@ -201,6 +201,10 @@ std::string help() {
     }
     entry(text, row.name, row.summary);
   }
+  text.append("\nFaults that only fuzz draws\n");
+  for (const auto& row : fault_patterns()) {
+    entry(text, row.name, row.summary);
+  }
   text.append("\nPredicates\n");
   for (const auto& row : predicates()) {
     entry(text, row.name, row.summary);
@@ -226,6 +230,13 @@ tl::expected<std::string, std::string> help(std::string_view word) {
       if (row.name == word) {
         add(help_of(row));
       }
+    }
+  }
+  for (const auto& row : fault_patterns()) {
+    known.push_back(row.name);
+    if (row.name == word) {
+      const std::string example = "fuzz 20s faults { " + std::string(row.name) + " }";
+      add(help_of(GrammarRow{row.name, row.name, row.summary, example}));
     }
   }
   if (word == "cluster" || word == "load" || word == "fuzz") {

@@ -301,8 +301,11 @@ void LineParser::fuzz(When& result) {
   do {
     const Token verb = lexer_.next();
     const VerbRow* row = verb.kind == Token::Kind::word ? find_verb(verb.text) : nullptr;
-    if (row == nullptr || !row->in_fuzz) {
+    if (verb.kind != Token::Kind::word || verbs_of_drawn(verb.text).empty()) {
       std::vector<std::string_view> known;
+      for (const auto& pattern : fault_patterns()) {
+        known.push_back(pattern.name);
+      }
       for (const auto& each : verbs()) {
         if (each.in_fuzz) {
           known.push_back(each.name);

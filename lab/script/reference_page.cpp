@@ -121,6 +121,10 @@ std::string reference_page() {
   keys(text, "load", load_keys());
   grammar(text, "Time", time_rows());
   keys(text, "fuzz", fuzz_keys());
+  text.append("\n### Faults that only `fuzz` draws\n\n| name | what |\n|---|---|\n");
+  for (const auto& pattern : fault_patterns()) {
+    row(text, {code(pattern.name), std::string(pattern.summary)});
+  }
   grammar(text, "Events", event_rows());
   grammar(text, "Nodes", selector_rows());
   text.append("\n## Verbs\n");

@@ -137,6 +137,11 @@ constexpr ValueSpec kCluster[] = {
      .type = duration,
      .fallback = "30s",
      .summary = "the longest wait at the end until all is well"},
+    {.name = "progress",
+     .type = duration,
+     .fallback = "0",
+     .summary = "the longest that a healthy majority may wait for a leader, a transfer or a snapshot while "
+                "other faults stay; 0: not checked; simulator only"},
     {.name = "at-end",
      .type = choice,
      .choices = "heal|leave",
@@ -309,6 +314,7 @@ ClusterSettings cluster_settings(const Scenario& scenario) {
   s.lease = values["reads"] == "lease";
   s.run = checked(read_duration(values["run"]));
   s.settle = checked(read_duration(values["settle"]));
+  s.progress = checked(read_duration(values["progress"]));
   s.heal_at_end = values["at-end"] == "heal";
   s.floor = checked(read_number(values["floor"]));
   return s;

@@ -62,6 +62,7 @@ struct ClusterSettings {
   bool lease = false;               // reads by lease; raft::Options::lease
   Time run{0};                      // the run lasts at least this long
   Time settle{0};                   // after the last fault ended: the longest wait until all is well
+  Time progress{0};                 // the longest wait of a healthy majority while faults stay; 0: any
   bool heal_at_end = true;          // links, disks and nodes are made whole before the last checks
   std::uint64_t floor = 0;          // fewer finished client operations than this: vacuous
 };

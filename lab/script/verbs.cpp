@@ -130,6 +130,29 @@ const VerbRow* find_verb(std::string_view name) {
   return found == all.end() ? nullptr : &*found;
 }
 
+std::span<const PatternRow> fault_patterns() {
+  static constexpr PatternRow kPatterns[] = {
+      {"clock-step", "clock-offset",
+       "the clocks of all nodes, or of a majority, are 10 s to two days ahead and are then corrected"},
+      {"short-election", "cut|hold|duplicate",
+       "the leader is cut off; the vote requests of some voters reach one voter too few, and their messages "
+       "to each other arrive twice; needs four voters"},
+      {"stalled-transfer", "hold|do",
+       "leadership is transferred to a voter that does not hear the request to campaign"},
+  };
+  return kPatterns;
+}
+
+std::vector<std::string> verbs_of_drawn(std::string_view name) {
+  for (const PatternRow& pattern : fault_patterns()) {
+    if (pattern.name == name) {
+      return split(pattern.verbs);
+    }
+  }
+  const VerbRow* row = find_verb(name);
+  return split(row != nullptr && row->in_fuzz ? name : "");
+}
+
 std::vector<std::string> faults_of(const Action& action) {
   const auto& row = row_of(action);
   std::vector<std::string> kinds;

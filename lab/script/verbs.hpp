@@ -59,6 +59,16 @@ std::span<const VerbRow> verbs();
 /// Null: there is none of this name.
 const VerbRow* find_verb(std::string_view name);
 
+/// A fault that only random blocks draw. A run shows it as the verbs that it is made of.
+struct PatternRow {
+  std::string_view name;
+  std::string_view verbs;  // "a|b"
+  std::string_view summary;
+};
+std::span<const PatternRow> fault_patterns();
+/// The verbs that a fault of a random block is made of. Empty: none of this name can be drawn.
+std::vector<std::string> verbs_of_drawn(std::string_view name);
+
 /// The kinds of faults that this action counts as: its row's, and those of words such as `torn`. Empty when
 /// it is no fault (a `stop` of a load, a `heal`). Its verb must be in the table.
 std::vector<std::string> faults_of(const Action& action);

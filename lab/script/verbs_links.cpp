@@ -7,8 +7,10 @@ namespace {
 
 using enum ValueType;
 
-constexpr ValueSpec kKind{
-    .name = "kind", .type = message_kind, .fallback = "any", .summary = "only messages of this kind"};
+constexpr ValueSpec kKind{.name = "kind",
+                          .type = message_kind,
+                          .fallback = "any",
+                          .summary = "only messages of this kind; lines for other kinds stay in force"};
 constexpr ValueSpec kProbability[] = {
     {.name = "p", .type = probability, .required = true, .summary = "chance for each message"}};
 constexpr ValueSpec kOnlyKind[] = {kKind};

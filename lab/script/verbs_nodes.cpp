@@ -82,7 +82,8 @@ constexpr VerbRow kRows[] = {
      .summary = "the process dies when it next passes a mark, at that very point of the code",
      .help =
          "Nothing that follows in the code reaches the disk. A node that is down dies while it starts, if "
-         "the mark is passed there. Counts as crash-at from now on; `down` says whether it happened.",
+         "the mark is passed there. Of several marks the first that is reached strikes, and ends them all. "
+         "Counts as crash-at from now on; `down` says whether it happened.",
      .example = "crash-at n3 install.intent"},
     {.name = "restart",
      .group = "nodes",

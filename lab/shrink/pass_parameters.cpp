@@ -201,7 +201,7 @@ void simplify_cluster(Attempts& attempts) {
       break;
     }
   }
-  // `settle` and `at-end` belong to what is promised.
+  // `settle`, `progress` and `at-end` belong to what is promised.
   for (const char* key :
        {"floor", "net", "loss", "duplicate", "strategy", "latency", "sync", "disk-reserve", "scrub", "cache",
         "flush-distance", "request-timeout", "election", "heartbeat", "tick", "disk"}) {

@@ -3,6 +3,7 @@ kiwi_library(lab_world
     clients.cpp
     client_actor.cpp
     coordinator.cpp
+    health.cpp
     join_actor.cpp
     message_text.cpp
     net.cpp

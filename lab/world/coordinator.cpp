@@ -153,7 +153,7 @@ bool Coordinator::starve(std::string_view role, Time until) {
     return false;
   for (auto& who : actors_)
     if (who.role == role)
-      who.starved_until = until;
+      who.starved_until = std::max(who.starved_until, until);
   for (auto& job : ready_)
     if (job.who->role == role)
       job.not_before = std::max(job.not_before, until);

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "lab/by_kind.hpp"
 #include "lab/chance.hpp"
 #include "lab/time.hpp"
 #include "lab/world/world_options.hpp"
@@ -26,20 +27,11 @@ struct Parcel {
   bool piece = false;  // not a whole frame
 };
 
-/// A chance for each message, perhaps of one kind only.
-struct Odds {
-  double p = 0;
-  std::string kind = "any";
-  bool concern(std::string_view what) const { return p > 0 && (kind == "any" || kind == what); }
-  friend bool operator==(const Odds&, const Odds&) = default;
-};
-
 struct LinkFaults {
   bool cut = false;
   bool clogged = false;
-  Odds drop, duplicate, reorder, corrupt;
-  Spread delay{};  // on top of the usual
-  std::string delay_kind = "any";
+  ByKind<double> drop, duplicate, reorder, corrupt;
+  ByKind<Spread> delay;  // on top of the usual
   Spread jitter{};
   std::uint64_t bandwidth = 0;  // bytes per second; 0: no limit
   std::uint32_t slice = 0;      // pieces of at most this many bytes; 0: whole
@@ -82,6 +74,7 @@ struct Link {
   NodeId to;
   std::string name;
   LinkFaults faults;
+  Time disturbed_at{-1};  // by the latest verb that changed something
   /// Stopped by a cut or a clog (stream), or held by kind. In order of sending.
   std::deque<Parcel> parked;
   std::deque<Parcel> held;

@@ -64,8 +64,7 @@ Time Net::draw(ChanceStream& stream, const Spread& spread) const {
 
 Time Net::delay(Link& l, std::string_view kind) {
   auto time = draw(l.usual_delay, options_.link) + draw(l.extra_delay, l.faults.jitter);
-  if (l.faults.delay_kind == "any" || l.faults.delay_kind == kind)
-    time += draw(l.extra_delay, l.faults.delay);
+  for (const auto key : {std::string_view("any"), kind}) time += draw(l.extra_delay, l.faults.delay.of(key));
   return time;
 }
 
@@ -119,8 +118,7 @@ void Net::transmit(Link& l, Parcel parcel, bool again) {
   auto& f = l.faults;
   if (!again) {
     host_.packet(parcel, l.from, l.to, false);
-    if (take_one(f.drop_next, parcel.kind) ||
-        (f.drop.concern(parcel.kind) && happens(l.drop.next(), f.drop.p)) ||
+    if (take_one(f.drop_next, parcel.kind) || hits(f.drop, parcel.kind, l.drop) ||
         (options_.transport == Transport::lossy && options_.loss > 0 && parcel.kind != "hello" &&
          happens(l.drop.next(), options_.loss))) {
       lose(*c, parcel);
@@ -145,15 +143,15 @@ void Net::transmit(Link& l, Parcel parcel, bool again) {
       ++counts_.newer;
     }
   }
-  if (f.corrupt.concern(parcel.kind) && happens(l.corrupt.next(), f.corrupt.p) && !parcel.bytes.empty()) {
+  if (hits(f.corrupt, parcel.kind, l.corrupt) && !parcel.bytes.empty()) {
     ++counts_.corrupted;
     const auto bit = below(l.corrupt.next(), parcel.bytes.size() * 8);
     parcel.bytes[bit / 8] = static_cast<char>(parcel.bytes[bit / 8] ^ (1 << (bit % 8)));
   }
-  const bool twice = parcel.kind != "hello" &&
-                     (take_one(f.duplicate_next, parcel.kind) ||
-                      (f.duplicate.concern(parcel.kind) && happens(l.duplicate.next(), f.duplicate.p)) ||
-                      (options_.duplicate > 0 && happens(l.duplicate.next(), options_.duplicate)));
+  const bool twice =
+      parcel.kind != "hello" &&
+      (take_one(f.duplicate_next, parcel.kind) || hits(f.duplicate, parcel.kind, l.duplicate) ||
+       (options_.duplicate > 0 && happens(l.duplicate.next(), options_.duplicate)));
   if (twice) {
     ++counts_.duplicated;
     direction(*c, parcel.to_acceptor).lanes[parcel.lane].on_the_way += parcel.bytes.size();
@@ -173,14 +171,14 @@ void Net::travel(Link& l, Connection& c, Parcel parcel) {
         Time(static_cast<std::int64_t>(parcel.bytes.size() * 1'000'000'000 / f.bandwidth));
   }
   auto at = leaves + delay(l, parcel.kind);
-  if (f.reorder.concern(parcel.kind) && parcel.kind != "hello" && happens(l.reorder.next(), f.reorder.p)) {
+  if (parcel.kind != "hello" && hits(f.reorder, parcel.kind, l.reorder)) {
     ++counts_.reordered;
     at += Time(static_cast<std::int64_t>(below(l.reorder.next(), 8))) * options_.link.max.count();
   } else if (options_.transport == Transport::stream || parcel.kind == "hello") {
     at = lane.last = std::max(at, lane.last);
   }
   // A piece of a frame is of use only when the rest follows in order.
-  if (f.slice > 0 && f.reorder.p == 0 && options_.transport == Transport::stream) {
+  if (f.slice > 0 && f.reorder.empty() && options_.transport == Transport::stream) {
     while (parcel.bytes.size() > f.slice) {
       const auto size = 1 + below(l.slice.next(), f.slice);
       Parcel piece = parcel;
@@ -195,7 +193,7 @@ void Net::travel(Link& l, Connection& c, Parcel parcel) {
 }
 
 void Net::stall(Link& l, Connection& c, Parcel parcel) {
-  if (options_.transport == Transport::lossy && !l.faults.clogged) {
+  if (options_.transport == Transport::lossy && !l.faults.clogged && !c.half_open) {
     lose(c, parcel);
     return;
   }
@@ -219,7 +217,8 @@ void Net::lose(Connection& c, const Parcel& parcel) {
   auto& d = direction(c, parcel.to_acceptor);
   d.lanes[parcel.lane].on_the_way -=
       std::min<std::uint64_t>(d.lanes[parcel.lane].on_the_way, parcel.bytes.size());
-  if (options_.transport == Transport::lossy || d.broken)
+  // A handshake is a stream on every transport.
+  if ((options_.transport == Transport::lossy && parcel.kind != "hello") || d.broken)
     return;
   d.broken = true;
   reset_after(kGiveUp, parcel.connection, "a frame was lost");
@@ -345,6 +344,11 @@ std::size_t Net::half_open(const Link& l) {
     ++hit;
   }
   return hit;
+}
+
+bool Net::is_half_open(const Link& l) const {
+  const auto found = connections_.find(l.connection);
+  return found != connections_.end() && found->second.half_open;
 }
 
 void Net::node_ended(NodeId node, bool power) {

@@ -5,7 +5,8 @@
 // each in order (Transport::stream).
 //
 // What loss means: a stream that loses a frame is reset after kGiveUp; a stream that is stopped (cut, clog,
-// silent node) goes on when that ends, or is reset after kStall without progress. A datagram is gone.
+// silent node) goes on when that ends, or is reset after kStall without progress. A datagram is gone,
+// but a lost Hello costs its connection, and a half-open connection is given up, on either transport.
 
 #include <cstdint>
 #include <functional>
@@ -78,6 +79,7 @@ class Net {
   std::size_t reset(const Link& link);
   /// The accepting side forgets, the dialing side does not know. Returns how many.
   std::size_t half_open(const Link& link);
+  bool is_half_open(const Link& link) const;
   /// The process is gone: its ends are closed; the others hear of it unless the machine lost power.
   void node_ended(NodeId node, bool power);
   const LinkCounts& counts() const { return counts_; }

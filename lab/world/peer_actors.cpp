@@ -22,6 +22,7 @@ using namespace std::chrono_literals;
 // As PeerOptions and PeerServerOptions have them.
 constexpr auto kRetryMin = 50ms;
 constexpr auto kRetryMax = 2000ms;
+constexpr auto kHandshakeLimit = 5000ms;
 
 class SimPeer {
  public:
@@ -104,7 +105,7 @@ class SimPeer {
     auto hello = o_.hello;
     hello.lane = kControlLane;
     o_.net->send(connection_, true, kControlLane, "hello", encode_frame(hello));
-    self_->delayed_send(self_, o_.handshake_limit, caf::tick_atom_v, step_);
+    self_->delayed_send(self_, kHandshakeLimit, caf::tick_atom_v, step_);
   }
 
   void answered(const Hello& theirs) {
@@ -118,7 +119,7 @@ class SimPeer {
       return;
     }
     enter(Phase::verdict);
-    self_->delayed_send(self_, o_.handshake_limit, caf::tick_atom_v, step_);
+    self_->delayed_send(self_, kHandshakeLimit, caf::tick_atom_v, step_);
     self_->request(o_.replica, caf::infinite, HelloQuestion{theirs})
         .then(
             [this, step = step_](const HelloVerdict& verdict) {

@@ -41,8 +41,6 @@ struct SimPeerOptions {
   ReplicaActor replica;
   std::shared_ptr<spdlog::logger> log;
   ChanceStream jitter;
-  /// Until the answer to our Hello.
-  std::chrono::milliseconds handshake_limit{5000};
 };
 
 /// The dialing side: gets NetBytes and NetClosed of its connections besides ToPeer.

@@ -213,8 +213,6 @@ PeerActor SimNode::make_peer(const Member& peer, const Hello& own, const Replica
   o.log = logger_;
   o.jitter =
       ChanceStream(options_.seed, entity() + "/" + std::to_string(life_), "dial " + to_string(peer.id));
-  o.handshake_limit = options_.transport == Transport::stream ? std::chrono::milliseconds(5000)
-                                                              : std::chrono::milliseconds(300);
   auto actor = spawn_sim_peer(*system_, std::move(o));
   peers_[{o.machine, peer.id}] = caf::actor_cast<caf::actor>(actor);
   replica->attach_functor(
@@ -324,9 +322,11 @@ void SimNode::end_process(bool power) {
 }
 
 void SimNode::passed(std::string_view mark) {
-  if (!crash_point_ || crash_point_->mark != mark || --crash_point_->nth != 0)
+  const auto point = crash_points_.find(mark);
+  if (point == crash_points_.end() || --point->second.nth != 0)
     return;
-  struck_ = std::exchange(crash_point_, std::nullopt);
+  struck_ = point->second;
+  crash_points_.clear();
   if (struck_->operations == 0)
     hardware_->fs->freeze();
   else

@@ -11,6 +11,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "actors/clients/client_connection.hpp"
@@ -76,9 +77,10 @@ class SimNode final : public CoordinatorHost {
   // --- The process
   /// Requires !up(). What cannot be opened leaves it down, failed(), with why().
   void start();
-  /// It dies there, in this life or a later one, once. Nothing: not any more.
-  void crash_at(std::optional<CrashPoint> point) { crash_point_ = std::move(point); }
-  const std::optional<CrashPoint>& crash_point() const { return crash_point_; }
+  /// It dies at the first of its points that it reaches, in this life or a later one; that ends them all.
+  void crash_at(const CrashPoint& point) { crash_points_[point.mark] = point; }
+  /// False: it had none.
+  bool forget_crash_points() { return !std::exchange(crash_points_, {}).empty(); }
   /// An instrumented point was passed in this node.
   void passed(std::string_view mark);
   /// Where it has just come to: its disk is frozen, and it must be ended now, up or not. Until that.
@@ -100,6 +102,7 @@ class SimNode final : public CoordinatorHost {
 
   bool up() const { return system_ != nullptr; }
   bool paused() const { return paused_; }
+  bool stopping() const { return stopping_; }
   void pause() { paused_ = true; }
   void resume();
   bool dark() const { return dark_; }
@@ -154,8 +157,6 @@ class SimNode final : public CoordinatorHost {
   bool full() const { return capacity_ != ~std::uint64_t{0}; }
   /// After a change of the disk's faults.
   void disk_changed();
-  /// Calls that `slow` faults make slower take up to this much more, drawn for each.
-  void set_slow_width(Time width) { slow_width_ = width; }
   /// After NodeHost::watches_disks() changed.
   void watch_disk();
   sim::Chooser chooser(std::string name);
@@ -206,8 +207,9 @@ class SimNode final : public CoordinatorHost {
   bool failed_ = false;
   bool stopping_ = false;
   bool ended_ = false;
-  bool ending_ = false;  // end_process() is at work
-  std::optional<CrashPoint> crash_point_, struck_;
+  bool ending_ = false;                                          // end_process() is at work
+  std::map<std::string, CrashPoint, std::less<>> crash_points_;  // by mark
+  std::optional<CrashPoint> struck_;
   std::string bug_;
   std::string why_;
   std::deque<std::function<void(SimNode&)>> backlog_;
@@ -231,7 +233,6 @@ class SimNode final : public CoordinatorHost {
   std::map<caf::actor_id, caf::actor> clients_;
 
   ChanceStream log_delay_, data_delay_, slow_delay_, cost_;
-  Time slow_width_{0};
   std::uint64_t syncs_seen_ = 0;
   std::uint64_t old_disk_trace_ = 0, old_syncs_ = 0, old_operations_ = 0;
 };

@@ -37,7 +37,8 @@ Time SimNode::hold(const ScheduledActor& actor, bool again) {
     if (more.hangs)
       return kNever;
     if (more.us > 0)
-      time += std::chrono::microseconds(more.us) + drawn(slow_delay_, {Time{0}, slow_width_});
+      time += std::chrono::microseconds(more.us) +
+              drawn(slow_delay_, {Time{0}, std::chrono::microseconds(more.spread_us)});
   }
   return time;
 }

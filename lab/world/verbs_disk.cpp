@@ -165,7 +165,7 @@ tl::expected<bool, std::string> World::Impl::disk_verb(SimNode& n, const script:
     fault.kind = FaultKind::slow;
     fault.every = *every;
     fault.delay_us = std::max<std::uint64_t>(1, static_cast<std::uint64_t>(range->first.count() / 1000));
-    n.set_slow_width(range->second - range->first);
+    fault.spread_us = static_cast<std::uint64_t>((range->second - range->first).count() / 1000);
   } else if (verb == "hang") {
     if (!operation(fault, word) || !place(fault, option(action, "file", "any")))
       return wrong(action);

@@ -50,13 +50,13 @@ tl::expected<bool, std::string> World::Impl::link_verb(Link& link, const script:
     (verb == "drop"        ? f.drop
      : verb == "duplicate" ? f.duplicate
      : verb == "reorder"   ? f.reorder
-                           : f.corrupt) = Odds{*p, kind};
+                           : f.corrupt)
+        .set(kind, *p);
   } else if (verb == "delay") {
     const auto range = script::read_duration_range(word(action, 0));
     if (!range)
       return wrong(action);
-    f.delay = {range->first, range->second};
-    f.delay_kind = kind;
+    f.delay.set(kind, {range->first, range->second});
   } else if (verb == "jitter") {
     const auto most = script::read_duration(word(action, 0));
     if (!most)
@@ -137,6 +137,8 @@ tl::expected<Applied, std::string> World::Impl::on_links(const script::Action& a
     if (!done)
       return tl::unexpected(done.error());
     applied.effective |= *done;
+    if (*done)
+      net_.link(from, to).disturbed_at = now_;
   }
   return applied;
 }

@@ -74,6 +74,10 @@ tl::expected<Applied, std::string> World::Impl::on_nodes(const script::Action& a
     applied.effective |= *done;
     if (*done && options_.observer && harms_data(action))
       options_.observer->harmed(id, action.verb);
+    // Nothing says when a node has got over these.
+    const bool for_good = harms_data(action) || action.verb == "kill-actor" || action.verb == "throw-in";
+    if (*done)
+      disturb(id, for_good ? Time::max() : now_);
     look_at(n);
   }
   return applied;
@@ -160,11 +164,8 @@ tl::expected<bool, std::string> World::Impl::crash_at(SimNode& n, const script::
   };
   if (action.words.empty())
     return wrong(action);
-  if (action.words[0] == "none") {
-    const bool any = n.crash_point().has_value();
-    n.crash_at(std::nullopt);
-    return any;
-  }
+  if (action.words[0] == "none")
+    return n.forget_crash_points();
   if (!fault::is_mark(action.words[0]))
     return tl::unexpected("there is no mark '" + action.words[0] + "'");
   CrashPoint point{action.words[0], option("nth", 1), option("operations", 0)};
@@ -172,7 +173,7 @@ tl::expected<bool, std::string> World::Impl::crash_at(SimNode& n, const script::
     point.power = true;
     point.torn = action.words[1] == "torn";
   }
-  n.crash_at(std::move(point));
+  n.crash_at(point);
   return true;
 }
 
@@ -226,6 +227,7 @@ tl::expected<bool, std::string> World::Impl::actor_verb(SimNode& n, const script
       if (!time)
         return wrong(action);
       done |= n.coordinator()->starve(role, now_ + *time);
+      disturb(n.id(), now_ + *time);
       continue;
     }
     if (action.verb == "prefer") {

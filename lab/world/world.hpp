@@ -62,6 +62,11 @@ class World final : public Backend {
   const WorldOptions& options() const;
   /// The protocol state of a node's raft actor; null while it does not run. Good until the next step.
   const raft::Core* core(NodeId node) const;
+  /// It runs without a fault of its process, its disk or its clock's rate, no verb has touched it from
+  /// `since` on, and its data was never harmed.
+  bool healthy(NodeId node, Time since) const;
+  /// The same of one direction of a link.
+  bool healthy(NodeId from, NodeId to, Time since) const;
   /// What the node's disk holds now, down or up.
   const sim::SimDisk& disk(NodeId node) const;
   /// Counts the starts of a node: 1, 2, ...

@@ -60,6 +60,7 @@ class World::Impl final : public NetHost, public NodeHost {
   Clients clients_;
   std::vector<std::unique_ptr<SimNode>> nodes_;
   StepCheck check_;
+  std::map<NodeId, Time> disturbed_until_;  // by verbs
   bool observe_messages_ = false;
   bool observe_disk_ = false;
   bool observe_marks_ = false;  // else only the first of each kind on each node is told
@@ -94,6 +95,7 @@ class World::Impl final : public NetHost, public NodeHost {
   std::string flip(SimNode& node, sim::FileClass where, const std::string& in_path, const std::string& at,
                    std::uint64_t number);
   void start(SimNode& node);
+  void disturb(NodeId node, Time until);
 
   std::vector<Seen> seen_;
   std::vector<Happening> untold_;  // from before the first run_until()

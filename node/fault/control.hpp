@@ -50,9 +50,9 @@ class Control {
   FaultClock& clock_;
   DiskControl& disk_;
   int socket_ = -1;
-  bool dies_ = false;                               // after the answer
-  std::atomic<std::size_t> crash_at_ = kMostMarks;  // the mark; none
-  std::atomic<std::uint64_t> crash_in_ = 1;         // passes of it
+  bool dies_ = false;  // after the answer
+  /// After how many more passes of each mark the process dies; 0: never.
+  std::array<std::atomic<std::uint64_t>, kMostMarks> crash_in_{};
   /// When each mark was last reported, in steady nanoseconds.
   std::array<std::atomic<std::int64_t>, kMostMarks> reported_{};
 };

@@ -89,14 +89,13 @@ Words split_words(const std::string& line) {
   return words;
 }
 
-DiskControl::DiskControl(bool buffers)
-    : spread_us_(std::make_shared<std::atomic<std::uint64_t>>(0)), buffers_(buffers) {
+DiskControl::DiskControl(bool buffers) : buffers_(buffers) {
   sim::FaultFileSystemOptions options;
   options.buffers = buffers;
-  options.wait = [spread = spread_us_](std::uint64_t us) {
+  options.wait = [](std::uint64_t us) { std::this_thread::sleep_for(std::chrono::microseconds(us)); };
+  options.draw = [](std::uint64_t most) -> std::uint64_t {
     thread_local std::minstd_rand random{std::random_device{}()};
-    const std::uint64_t more = *spread;
-    std::this_thread::sleep_for(std::chrono::microseconds(us + (more == 0 ? 0 : random() % (more + 1))));
+    return random() % (most + 1);
   };
   fs_ = std::make_shared<sim::FaultFileSystem>(storage::real_log_files(), std::move(options));
 }
@@ -109,7 +108,6 @@ tl::expected<std::string, std::string> DiskControl::command(const Words& words) 
   const auto word = [&](std::size_t n) { return n < words.plain.size() ? words.plain[n] : std::string(); };
   if (verb == "free") {
     fs_->heal();
-    *spread_us_ = 0;
     return std::exchange(armed_, false) ? "changed" : "same";
   }
   Fault fault;
@@ -147,7 +145,7 @@ tl::expected<std::string, std::string> DiskControl::command(const Words& words) 
       return wrong("slow");
     }
     fault.kind = FaultKind::slow;
-    *spread_us_ = most - fault.delay_us;
+    fault.spread_us = most - fault.delay_us;
   } else if (verb == "hang") {
     if (!operation(fault, word(1)) || !place(fault, option(words, "file", "any"))) {
       return wrong("hang");

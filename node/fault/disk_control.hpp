@@ -40,8 +40,6 @@ class DiskControl {
                                                     std::uint64_t seed);
 
  private:
-  /// Slow calls take a time of [fault's delay, delay + spread_us_].
-  std::shared_ptr<std::atomic<std::uint64_t>> spread_us_;
   bool buffers_;
   bool armed_ = false;
   std::shared_ptr<sim::FaultFileSystem> fs_;

@@ -32,6 +32,9 @@ IOStatus FaultFileSystem::State::enter(DiskOp op, FileClass where, const std::st
     const std::lock_guard guard(mutex);
     delay = faults.delay(op, where, path);
   }
+  if (delay.spread_us > 0 && options.draw) {
+    delay.us += options.draw(delay.spread_us);
+  }
   if (delay.us > 0) {
     options.wait(delay.us);
   }

@@ -27,6 +27,8 @@ struct FaultFileSystemOptions {
   bool buffers = true;
   /// What slow and hung calls wait with; microseconds. Empty: RocksDB's clock.
   std::function<void(std::uint64_t us)> wait;
+  /// Draws a number up to `most`, for Fault::spread_us. Empty: always 0.
+  std::function<std::uint64_t(std::uint64_t most)> draw = {};
 };
 
 class FaultFileSystem : public rocksdb::FileSystemWrapper {

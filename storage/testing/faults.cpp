@@ -123,6 +123,7 @@ Delay Faults::delay(DiskOp op, FileClass where, std::string_view path) {
   for (auto& armed : armed_) {
     if (only_delays(armed.fault.kind) && takes(armed, op, where, path)) {
       sum.us += armed.fault.delay_us;
+      sum.spread_us += armed.fault.spread_us;
       sum.hangs = sum.hangs || armed.fault.kind == FaultKind::hang;
     }
   }

@@ -57,11 +57,13 @@ struct Fault {
   /// misdirected: empty: another file of the same class with something on the platters, else nowhere.
   std::string target = {};
   std::uint64_t target_offset = 0;
+  std::uint64_t spread_us = 0;  ///< slow: up to this much more than `delay_us`, drawn for each call
 };
 
 struct Delay {
   std::uint64_t us = 0;
   bool hangs = false;  ///< until the fault is disarmed
+  std::uint64_t spread_us = 0;
 };
 
 class Faults {

@@ -27,6 +27,15 @@ VACUOUS_ONE = HOLDS.replace("crash one follower\n          after 500ms restart d
                             "cut n1 -> n2\n          cut n1 -> n2\n          heal all").replace("fired(crash)", "fired(cut)")
 STARVES = HOLDS.replace("crash one follower\n          after 500ms restart down",
                         "starve leader raft 1s").replace("fired(crash)", "fired(starve)")
+DRAWS = """scenario  pattern
+cluster   nodes=5
+load      L1 clients=2 rate=10/s
+
+at 0s     start L1
+          fuzz 60s faults { PATTERN } gap=6s lasts=3s
+
+finally   linearizable(L1), sometimes(MARK)
+"""
 MISSPELT = HOLDS.replace("crash one", "crush one")
 
 
@@ -207,10 +216,34 @@ def random_runs(_options):
         said(enough, "2 runs: 2 pass", "fewest operations done in a run")
 
 
+def runs_stop_at_the_first_failure(_options):
+    with tempfile.TemporaryDirectory() as folder:
+        fails, holds = write(folder, "fail.scenario", FAILS), write(folder, "pass.scenario", HOLDS)
+        common = ("--seeds", "1..4", "--report", folder)
+        for command in (("run", fails), ("fuzz", "--scenario", fails)):
+            stopped = lab(*command, *common, "--fail-fast")
+            expect_equal(stopped.returncode, FAIL, f"exit code: {stopped.stdout}")
+            said(stopped, "stopped at the first failure, after 1 of 4 runs", "1 runs: 1 fail")
+        said(lab("run", fails, *common, "--fail-fast", "--jobs", "2"), "after 2 of 4 runs")
+        said(lab("run", fails, *common), "4 runs: 4 fail")
+        said(lab("run", holds, *common, "--fail-fast"), "4 runs: 4 pass")
+
+
+def patterns_reach_their_states(_options):
+    with tempfile.TemporaryDirectory() as folder:
+        for pattern, mark in (("clock-step", "clock.stepped_back"), ("short-election", "election.lost"),
+                              ("stalled-transfer", "transfer.aborted")):
+            said(lab("help", pattern), pattern)
+            file = write(folder, "pattern.scenario", DRAWS.replace("PATTERN", pattern).replace("MARK", mark))
+            result = lab("run", file, "--report", folder)
+            expect_equal(result.returncode, PASS, f"exit code with {pattern}: {result.stdout}")
+
+
 def main(options):
     run_cases(options, [every_command_has_help, wrong_usage_is_refused, files_that_cannot_be_read_are_named,
                         a_script_with_a_mistake_says_where, each_verdict_has_its_exit_code,
-                        what_a_failed_run_leaves_can_be_used, histories_are_judged, words_about_scripts, random_runs])
+                        what_a_failed_run_leaves_can_be_used, histories_are_judged, words_about_scripts, random_runs,
+                        runs_stop_at_the_first_failure, patterns_reach_their_states])
 
 
 if __name__ == "__main__":

@@ -133,6 +133,17 @@ TEST_F(ProxyTest, a_stream_that_cannot_move_is_reset_after_five_seconds) {
   EXPECT_TRUE(over_);
 }
 
+TEST_F(ProxyTest, a_fault_for_one_kind_leaves_that_for_another) {
+  apply("duplicate", {"100%"}, {{"kind", "heartbeat"}});
+  apply("duplicate", {"100%"}, {{"kind", "vote"}});
+  send(frame(1));
+  EXPECT_EQ(arrives(), frame(1) + frame(1));
+  apply("delay", {"1h"}, {{"kind", "heartbeat"}});
+  apply("delay", {"1h"}, {{"kind", "vote"}});
+  send(frame(2));
+  EXPECT_EQ(arrives(), "");
+}
+
 TEST_F(ProxyTest, delays_and_keeps_the_order) {
   apply("delay", {"60ms..80ms"});
   send(frame(1) + frame(2) + frame(3));

@@ -1,6 +1,7 @@
 // Random blocks.
 
 #include "lab/run/fuzz_draw.hpp"
+#include "lab/run/fuzz_patterns.hpp"
 #include "lab/script/verbs.hpp"
 #include "runs.hpp"
 
@@ -59,6 +60,35 @@ TEST(Fuzz, WithoutSpareAMajorityMayGo) {
 }
 
 TEST(Fuzz, SeedsDiffer) { EXPECT_NE(steps_of(run_text(fuzz(1))), steps_of(run_text(fuzz(2)))); }
+
+TEST(Fuzz, EveryPatternIsMadeOfItsVerbsAndSparesAMajority) {
+  std::vector<NodeView> nodes(5);
+  for (std::uint64_t i = 0; i < 5; ++i) {
+    nodes[i].id = NodeId(i + 1);
+    nodes[i].up = true;
+    nodes[0].voters.push_back(nodes[i].id);
+  }
+  nodes[0].role = NodeRole::leader;
+  nodes[0].term = Term(1);
+  for (const script::PatternRow& row : script::fault_patterns()) {
+    const std::string name(row.name);
+    for (std::uint64_t i = 0; i < 50; ++i) {
+      ChanceStream chance = Chance(i).stream("test", name);
+      const auto fault = draw_pattern(name, chance, nodes, 1);
+      ASSERT_TRUE(fault) << name;
+      std::vector<std::string> verbs = {fault->action.verb};
+      EXPECT_EQ(script::wrong_action(fault->action), "");
+      for (const script::Action& action : fault->with) {
+        EXPECT_EQ(script::wrong_action(action), "");
+        verbs.push_back(action.verb);
+      }
+      EXPECT_EQ(verbs, script::verbs_of_drawn(name));
+      EXPECT_LE(fault->away.size(), 1u);
+      const auto without_room = draw_pattern(name, chance, nodes, 0);
+      EXPECT_TRUE(!without_room || without_room->away.empty()) << name;
+    }
+  }
+}
 
 TEST(Fuzz, EveryVerbOfRandomBlocksCanBeDrawnAndIsWellFormed) {
   std::vector<NodeView> nodes;

@@ -134,7 +134,8 @@ words
   p               probability: chance for each message (must be given)
 
 options
-  kind            kind of message: only messages of this kind (default any)
+  kind            kind of message: only messages of this kind; lines for other kinds stay in force
+                  (default any)
 
   for example    drop n1 <-> all 10%
   backends       simulator and processes

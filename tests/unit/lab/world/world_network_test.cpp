@@ -120,6 +120,63 @@ TEST(WorldNetwork, AHeldVoteReplyKeepsTheElectionOpenUntilItIsReleased) {
   EXPECT_TRUE(c.leader());
 }
 
+TEST(WorldNetwork, AFaultForOneKindOfMessageLeavesThatForAnother) {
+  for (const std::string fault : {"drop n1,n2,n3 <-> n1,n2,n3 100%", "corrupt n1,n2,n3 <-> n1,n2,n3 100%",
+                                  "delay n1,n2,n3 <-> n1,n2,n3 1h"}) {
+    Cluster c(30, 3);
+    c.apply(fault + " kind=pre-vote");
+    c.apply(fault + " kind=snapshot");
+    EXPECT_FALSE(c.leader(5s)) << fault;
+  }
+}
+
+TEST(WorldNetwork, AChanceOfZeroEndsTheFault) {
+  for (const std::string end : {"0% kind=pre-vote", "0%"}) {
+    Cluster c(31, 3);
+    c.apply("drop n1,n2,n3 <-> n1,n2,n3 100% kind=pre-vote");
+    EXPECT_TRUE(c.apply("drop n1,n2,n3 <-> n1,n2,n3 " + end).effective);
+    EXPECT_TRUE(c.leader()) << end;
+  }
+}
+
+TEST(WorldNetwork, AShorterStarvationLeavesALongerOne) {
+  Cluster c(32, 3);
+  c.run(10ms);
+  c.apply("starve n1,n2,n3 raft 10s");
+  c.apply("starve n1,n2,n3 raft 1ms");
+  EXPECT_FALSE(c.leader(5s));
+  EXPECT_TRUE(c.leader(20s));
+}
+
+TEST(WorldNetwork, HealthEndsWithAFaultAndRemembersOneThatIsOver) {
+  const NodeId n1(1), n2(2);
+  Cluster c(33, 3);
+  ASSERT_TRUE(c.leader());
+  for (const auto& [fault, end] : {std::pair{"pause n1", "resume n1"},
+                                   {"slow n1 sync 1ms", "free n1"},
+                                   {"full n1 after=1GB", "free n1"},
+                                   {"clock-rate n1 1.1", "clock-heal n1"}}) {
+    const Time before = c.world.now();
+    EXPECT_TRUE(c.world.healthy(n1, before)) << fault;
+    c.apply(fault);
+    c.run(10ms);
+    EXPECT_FALSE(c.world.healthy(n1, c.world.now())) << fault;
+    c.apply(end);
+    c.run(10ms);
+    EXPECT_FALSE(c.world.healthy(n1, before)) << fault;
+    EXPECT_TRUE(c.world.healthy(n2, before)) << fault;
+  }
+  const Time before = c.world.now();
+  c.apply("drop n1 -> n2 1% kind=vote");
+  c.run(10ms);
+  EXPECT_FALSE(c.world.healthy(n1, n2, c.world.now()));
+  EXPECT_TRUE(c.world.healthy(n2, n1, before));
+  c.apply("heal n1");
+  c.run(10ms);
+  EXPECT_TRUE(c.world.healthy(n1, n2, c.world.now()));
+  EXPECT_FALSE(c.world.healthy(n1, n2, before));
+}
+
 TEST(WorldNetwork, OldAppendsComeAgainAndDoNoHarm) {
   Cluster c(27, 3);
   ASSERT_EQ(c.ask_leader({"SET", "k", "v"}), Reply::ok());

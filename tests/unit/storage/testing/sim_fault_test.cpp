@@ -143,6 +143,19 @@ TEST_F(SimFaultTest, SlowAndHungAreNumbersForTheWorldAndNeverStopRocksDB) {
   EXPECT_FALSE(fs_->pending_delay(DiskOp::sync, FileClass::log_wal).hangs);
 }
 
+TEST_F(SimFaultTest, EachSlowFaultHasItsOwnSpread) {
+  Fault slow;
+  slow.kind = FaultKind::slow;
+  slow.op = DiskOp::sync;
+  slow.spread_us = 700;
+  faults().arm(slow);
+  slow.op = DiskOp::read;
+  slow.spread_us = 0;
+  faults().arm(slow);
+  EXPECT_EQ(faults().delay(DiskOp::sync, FileClass::log_wal).spread_us, 700u);
+  EXPECT_EQ(faults().delay(DiskOp::read, FileClass::log_wal).spread_us, 0u);
+}
+
 TEST_F(SimFaultTest, OneCallInSoMany) {
   const auto wal = open("000004.log");
   Fault slow;
