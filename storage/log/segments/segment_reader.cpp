@@ -21,6 +21,11 @@ tl::unexpected<StorageError> damaged(Index index, const std::string& why) {
 
 Result<Bytes> SegmentReader::read_stretch(const EntryStretch& stretch) {
   const auto path = dir_ + "/" + name_of_segment(stretch.segment);
+  // A long log has more segments than the node has descriptors to spare. Each lagging follower reads one.
+  constexpr std::size_t kMostOpen = 8;
+  if (open_.size() >= kMostOpen && !open_.contains(stretch.segment)) {
+    open_.erase(open_.begin());
+  }
   auto& file = open_[stretch.segment];
   if (!file) {
     const rocksdb::Status status = env_.GetFileSystem()->NewRandomAccessFile(path, {}, &file, nullptr);
