@@ -110,13 +110,13 @@ def flipped_bits(options):
         # The state of the first record, behind a header of 48 bytes: the vote comes after version, instance and serial.
         hurt(newest, "the vote and the ends of the log", offset=48 + 1 + 16)
         # The newest write cannot be told from a torn one, unless the data has applied more than is left.
-        hurt(newest, "(entry 604)", exit_code=TORN_WRITE, find=b"the-newest")
+        hurt(newest, "(entry 605)", exit_code=TORN_WRITE, find=b"the-newest")
         with open(newest, "rb") as file:
             whole = file.read()
         with open(newest, "r+b") as file:
             file.truncate(whole.rindex(b"later299"))
         said = damage(inspect(node.dir, exit_code=DAMAGED))
-        expect(any("has applied index 603" in line for line in said), f"a log that is too short: {said}")
+        expect(any("has applied index 604" in line for line in said), f"a log that is too short: {said}")
         with open(newest, "wb") as file:
             file.write(whole)
         expect_equal(inspect(node.dir)["verdict"], "whole", "verdict after")

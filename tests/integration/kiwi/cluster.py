@@ -148,6 +148,15 @@ class Cluster:
         for node in self.nodes:
             node.wait_port()
         self.wait_leader()
+        eventually(20.0, "the feature level has settled", self._level_has_settled)
+
+    def _level_has_settled(self):
+        """No activation entry is about to come between a test's own entries."""
+        leader = self.find_leader()
+        info = leader.info()
+        return (info.get("raft_feature_level") == info.get("raft_supported_feature_level") or
+                info["raft_outdated_nodes"] or info["raft_missing_nodes"] or
+                {"--max-feature-level", "--formats"} & set(leader.extra))
 
     def node_at(self, redis_port):
         return next(node for node in self.nodes if node.redis_port == redis_port)

@@ -47,7 +47,7 @@ class NewerFiles : public testing::Test {
 TEST_F(NewerFiles, TheMarkerOfALog) {
   ASSERT_EQ(refusal(), "it opens");
   ASSERT_TRUE(newer("marker"));
-  EXPECT_THAT(refusal(), HasSubstr("format 6, this program knows only 1 to 5"));
+  EXPECT_THAT(refusal(), HasSubstr("format 7, this program knows only up to 6"));
 }
 
 TEST_F(NewerFiles, TheStateOfALog) {
