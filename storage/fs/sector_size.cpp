@@ -11,8 +11,8 @@ namespace {
 
 class DeviceSectors final : public rocksdb::FileSystemWrapper, public SectorSource {
  public:
-  DeviceSectors(std::shared_ptr<rocksdb::FileSystem> base, std::string block_devices)
-      : FileSystemWrapper(std::move(base)), block_devices_(std::move(block_devices)) {}
+  DeviceSectors(const std::shared_ptr<rocksdb::FileSystem>& base, std::string block_devices)
+      : FileSystemWrapper(base), block_devices_(std::move(block_devices)) {}
   const char* Name() const override { return "KiwiDeviceSectors"; }
 
   /// A failed query counts as large sectors: that only costs space, while the opposite error can lose data.
@@ -52,9 +52,9 @@ std::uint64_t sector_bytes(const rocksdb::FileSystem& files, const std::string& 
   return kSmallSectorBytes;
 }
 
-std::shared_ptr<rocksdb::FileSystem> with_device_sectors(std::shared_ptr<rocksdb::FileSystem> base,
+std::shared_ptr<rocksdb::FileSystem> with_device_sectors(const std::shared_ptr<rocksdb::FileSystem>& base,
                                                          std::string block_devices) {
-  return std::make_shared<DeviceSectors>(std::move(base), std::move(block_devices));
+  return std::make_shared<DeviceSectors>(base, std::move(block_devices));
 }
 
 }  // namespace kiwi::storage

@@ -30,7 +30,7 @@ std::uint64_t sector_bytes(const rocksdb::FileSystem& files, const std::string& 
 
 /// Forwards everything to `base`, which holds the machine's own files, and is a SectorSource that asks Linux.
 /// `block_devices` has a folder MAJOR:MINOR for each device.
-std::shared_ptr<rocksdb::FileSystem> with_device_sectors(std::shared_ptr<rocksdb::FileSystem> base,
+std::shared_ptr<rocksdb::FileSystem> with_device_sectors(const std::shared_ptr<rocksdb::FileSystem>& base,
                                                          std::string block_devices = "/sys/dev/block");
 
 }  // namespace kiwi::storage
