@@ -62,6 +62,14 @@ void MembershipHistory::reset(LogId id, Membership membership, Index applied, bo
   const bool initial = id == LogId{} && membership.members.empty();
   if (initial && !history_.empty() && history_.front().first == LogId{})
     membership = history_.front().second;
+  // An application's state machine may not keep memberships, or not their feature level.
+  if (!history_.empty() && history_.front().first != LogId{} && history_.front().first.index <= applied) {
+    const auto& [known_id, known] = history_.front();
+    if (known_id == id || (initial && known.activation && !known.kept_number)) {
+      id = known_id;
+      membership = known;
+    }
+  }
   if (KIWI_MUTANT(snapshot_forgets_members))
     membership = {};
   history.emplace_back(id, std::move(membership));

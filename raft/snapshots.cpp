@@ -302,8 +302,9 @@ void Core::finish_install() {
     log_ = LogView(last, {}, last);
     sizes_.reset(last.index);
     held_acks_.clear();
-    last_stamp_ms_ = meta.timestamp_ms;
   }
+  if (log_.last() == last)  // otherwise a later entry has set it
+    last_stamp_ms_ = meta.timestamp_ms;
   commit_ = std::max(commit_, last.index);
   handed_ = applied_ = data_durable_ = last.index;
   applying_.clear();

@@ -77,7 +77,9 @@ Result<void> choose_address(const OpenOptions& o, OpenedReplica& opened) {
   const NodeAddress expected =
       self != nullptr && newest.has_moved(self->id) ? self->address : identity.address;
   const NodeAddress chosen = o.address.value_or(expected);
-  if (!o.reopening) {
+  // Nobody else could take back the move of a lone node that cannot listen at its new address.
+  const bool stays = newest.members.size() == 1 && chosen == identity.address;
+  if (!o.reopening && !stays) {
     const bool may_be_confirmed = self != nullptr && (self->address == chosen || newest.members.size() > 1);
     if (chosen != expected && !may_be_confirmed)
       return mismatch("the data directory " + o.dir + " says the address " + to_string(expected) +
@@ -109,12 +111,12 @@ Result<void> resume_install(const OpenOptions& o, OpenedReplica& opened, storage
   return {};
 }
 
-/// Neither the log nor another member could make the data again.
+/// Neither the log nor another voter could make the data again.
 bool has_only_copy(const storage::Recovered& log) {
   const auto& newest = !log.memberships.empty() ? log.memberships.back().second
                        : log.base_membership    ? log.base_membership->second
                                                 : log.identity.initial_membership;
-  return log.purged.index && newest.members.size() == 1 && newest.contains(log.identity.node);
+  return log.purged.index && !newest.joint() && newest.voters == std::vector{log.identity.node};
 }
 
 /// Sets the damaged data aside and makes an empty state.

@@ -77,7 +77,7 @@ void compare(Inspection& i) {
   }
   const auto purged = i.log.state ? i.log.state->purged.index : Index();
   const bool alone =
-      i.membership.members.size() == 1 && i.log.identity && i.membership.contains(i.log.identity->node);
+      i.log.identity && !i.membership.joint() && i.membership.voters == std::vector{i.log.identity->node};
   const std::string fate = !purged ? "the next start sets it aside and applies the log from its beginning"
                            : alone ? "it is the only copy, so the node leaves it where it is"
                                    : "the next start sets it aside and waits for a snapshot from its peers";

@@ -61,7 +61,11 @@ Result<void> remove_old(rocksdb::Env& env, const std::string& dir) {
   // A symlink is emptied like a folder, but removed like a file.
   if (auto removed = snapshot_files(&env)->remove_folder(old_folder(dir));
       !removed && !env.DeleteFile(old_folder(dir)).ok()) {
-    return removed;
+    // What fsck has found is not ours to delete.
+    if (!env.RenameFile(old_folder(dir) + "/lost+found", data_folder(dir) + "/lost+found").ok() ||
+        !env.DeleteDir(old_folder(dir)).ok()) {
+      return removed;
+    }
   }
   return checked(sync_dir(env, dir), dir);
 }

@@ -162,6 +162,17 @@ def a_lone_node_moves(_):
         expect_equal(on_leader(cluster, "GET", "kept"), b"1", "the data after a recovery")
 
 
+def a_lone_node_can_take_a_move_back(_):
+    """Nobody else could correct an address that it cannot listen on."""
+    with cluster_at("127.0.0.1") as cluster:
+        node = cluster.nodes[0]
+        on_leader(cluster, "RAFT.NODE", "ADDRESS", "1", f"127.0.0.1:{free_port()}@{free_port()}")
+        node.stop()
+        node.start().wait_port()
+        on_leader(cluster, "RAFT.NODE", "ADDRESS", "1", node.address)
+        expect(node.address.encode() in node.call("RAFT.NODES")[0], "the address in the membership")
+
+
 def both_of_two_move(_):
     """Each is needed to commit its own move, at its old address."""
     with cluster_at("127.0.0.1", "127.0.0.1") as cluster:
@@ -204,7 +215,8 @@ def rejected_moves(_):
 
 
 def main(options):
-    run_cases(options, [host_names, a_wildcard_is_not_announced, a_lone_node_moves, both_of_two_move,
+    run_cases(options, [host_names, a_wildcard_is_not_announced, a_lone_node_moves, a_lone_node_can_take_a_move_back,
+                        both_of_two_move,
                         moves_that_a_node_misses, rejected_moves])
     try:
         socket.create_server(("::1", 0), family=socket.AF_INET6).close()

@@ -80,6 +80,16 @@ def symlink_left_as_old_data(_):
         expect_equal(node.call("DBSIZE"), 10, "keys")
 
 
+def lost_and_found_left_in_old_data(_):
+    """What an install leaves when DIR/data was copied from a volume's root."""
+    with Cluster(1) as cluster:
+        node = cluster.nodes[0]
+        expect_equal(node.stop(), 0, "exit code")
+        as_new_volume(f"{node.dir}/data.old")
+        cluster.start()
+        expect_volume_kept(f"{node.dir}/data")
+
+
 def reserved_blocks_are_not_free(_):
     """Tells something only for root, on a file system with reserved blocks."""
     with Cluster(1) as cluster:
@@ -92,7 +102,8 @@ def reserved_blocks_are_not_free(_):
 
 
 def main(options):
-    run_cases(options, [lost_and_found, symlinks, symlink_left_as_old_data, reserved_blocks_are_not_free])
+    run_cases(options, [lost_and_found, symlinks, symlink_left_as_old_data, lost_and_found_left_in_old_data,
+                        reserved_blocks_are_not_free])
 
 
 if __name__ == "__main__":

@@ -9,6 +9,8 @@ from kiwi.check import eventually, expect, expect_equal, run, run_cases
 from kiwi.client import ConnectionLost
 from kiwi.cluster import Cluster, kiwi_node
 from kiwi.commands import BAD_DIRECTORY, DAMAGED, STORAGE_FAILURE, command, flip, inspect
+from kiwi.members import on_leader
+from kiwi.process import free_port
 from kiwi.snapshots import SHORT_LOG, fill, purge_beyond
 
 
@@ -79,10 +81,12 @@ def tools_without_descriptors(_):
             expect_equal(codes, {0, STORAGE_FAILURE}, f"exit codes of {name}")
 
 
-def only_copy_stays(_):
+def only_copy_stays(_, learner=False):
     with Cluster(1, extra=SHORT_LOG) as cluster:
         node = cluster.nodes[0]
         fill(node, 500)
+        if learner:
+            on_leader(cluster, "RAFT.NODE", "ADD", "2", f"127.0.0.1:{free_port()}@{free_port()}", "LEARNER")
         purge_beyond(cluster, 500)
         expect_equal(node.stop(), 0, "exit code")
         manifest = glob.glob(f"{node.dir}/data/MANIFEST-*")[0]
@@ -98,8 +102,14 @@ def only_copy_stays(_):
         expect_equal(node.call("GET", "k499"), b"499:" + b"x" * 100, "a value")
 
 
+def only_copy_stays_beside_a_learner(options):
+    """A learner never leads, so it could send no snapshot."""
+    only_copy_stays(options, learner=True)
+
+
 def main(options):
-    run_cases(options, [snapshot_without_descriptors, tools_without_descriptors, only_copy_stays])
+    run_cases(options, [snapshot_without_descriptors, tools_without_descriptors, only_copy_stays,
+                        only_copy_stays_beside_a_learner])
 
 
 if __name__ == "__main__":

@@ -179,6 +179,32 @@ TEST_F(LeaderOfLevel, AReadFromBeforeTheStepDoesNotBringTheOldTimeBack) {
   EXPECT_EQ(core().agreed_time_ms(), kToday);
 }
 
+TEST(Activation, SurvivesASnapshotOfAMachineThatDoesNotKeepIt) {
+  auto active = voters(3);
+  active.feature_level = kNewestFeatureLevel;
+  active.activation = true;
+  for (const auto& [id, told] : {std::pair(LogId{}, Membership{}), std::pair(at(1, 2), voters(3))}) {
+    MembershipHistory history({{at(1, 2), active}});
+    history.reset(id, told, Index(100), false);
+    EXPECT_EQ(history.current(), active);
+    EXPECT_EQ(history.current_id(), at(1, 2));
+  }
+}
+
+TEST(ClockStep, ASnapshotThatEndsWhereTheLogDoesBringsItsTime) {
+  auto lost = restored({}, {Term(1), NodeId()}, voters(3));
+  lost.purged = lost.last = at(1, 9);
+  Lone n(Lone::options(2), lost);
+  SnapshotMeta meta;
+  meta.last_log_id = at(1, 9);
+  meta.timestamp_ms = kTomorrow;
+  ASSERT_TRUE(n.core.begin_install(meta));
+  n.core.installed(meta);
+  n.take();
+  n.sync();
+  EXPECT_EQ(n.core.agreed_time_ms(), kTomorrow);
+}
+
 TEST(ClockStep, AFollowerThatLosesAnUncommittedStepGoesOnFromTheTimeOfItsLog) {
   Lone n(2, 3, {}, 1);
   auto step = entry(1, 2);
