@@ -180,7 +180,7 @@ def the_table_of_verbs_is_true(_options):
     told = lab("help", "fail").stdout
     calls = re.search(r"call +([a-z, -]+) or ([a-z-]+):", told)
     calls = calls.group(1).split(", ") + [calls.group(2)]
-    expect(len(calls) == 8, f"calls: {calls}")
+    expect(len(calls) == 9, f"calls: {calls}")
     lines = []
     for file in ("any", "log", "data", "log-wal", *(f"data-{kind}" for kind in ("wal", "table", "manifest", "marker")),
                  "data/CURRENT"):

@@ -90,7 +90,7 @@ def flipped_bits(options):
         older = next(path for path in files(log, ".log") if b"k15" in open(path, "rb").read())
         newest = files(log, ".log")[-1]
         expect(older != newest, "all of the log lies in one segment")
-        hurt(older, "(entry 17)", find=b"k15")            # entry 1 is the leader's own
+        hurt(older, "(entry 18)", find=b"k15")            # entries 1 and 2 are the leader's own
         hurt(older, "segment of the log")
         hurt(newest, "(entry ", find=b"later10")
         hurt(os.path.join(log, "KIWI-LOG"), "marker of the log", offset=20)
