@@ -137,7 +137,15 @@ bool Core::in_the_way() {
   for (const Progress& p : progress_)
     seen.snapshot_comes = seen.snapshot_comes || (membership().is_voter(p.node()) && p.takes_snapshot() &&
                                                   p.receiving(now_ticks_, options_.election_ticks_max));
-  switch (stall_watch_.look(now_ticks_, seen)) {
+  // A voter that this leader cannot reach may be healthy and reach the others, who cannot elect anybody while
+  // they hear this one. So a disk that hangs for long ends the term even without proof of a majority
+  // elsewhere.
+  constexpr std::uint64_t kHungTimeouts = 5;
+  const auto is_ahead = [&](const Progress& p) { return p.match() >= let_go_ && p.match() > seen.durable; };
+  const bool hangs = writes_.oldest_ticks(now_ticks_) >= kHungTimeouts * options_.election_ticks_max &&
+                     std::any_of(progress_.begin(), progress_.end(), is_ahead) &&
+                     has_quorum(membership(), [&](NodeId id) { return id != options_.id; });
+  switch (hangs ? StallWatch::Verdict::own_disk : stall_watch_.look(now_ticks_, seen)) {
     case StallWatch::Verdict::fine:
       return false;
     case StallWatch::Verdict::own_disk:

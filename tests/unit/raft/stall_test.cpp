@@ -186,11 +186,28 @@ TEST(Stall, NobodyGivesWayInVain) {
   w.lose([&](NodeId from, const Outgoing& m) { return from == dead || m.to == dead; });
   w.run(5);
   w.disk(leader, SlowDisks::kHangs);
-  w.run(1000);
+  w.run(40);
   EXPECT_EQ(w.leader(), leader);
   w.lose(nullptr);
   EXPECT_LE(w.wait(200, [&] { return w.leader() && w.leader() != leader; }), 70u)
       << "from now on there are two who can";
+}
+
+TEST(Stall, AHungLeaderGivesWayToAMajorityThatItCannotReach) {
+  SlowDisks w(3);
+  const NodeId old = w.elect();
+  const NodeId unseen = w.other_than(old);
+  w.run(5);
+  w.lose([&](NodeId from, const Outgoing& m) {
+    return (from == old && m.to == unseen) || (from == unseen && m.to == old);
+  });
+  w.run(50);
+  w.disk(old, SlowDisks::kHangs);
+  w.run(95);
+  EXPECT_EQ(w.leader(), old) << "it waits long: if the third node is dead, giving way only ends the reads";
+  const std::size_t before = w.committed();
+  EXPECT_LE(w.wait(200, [&] { return w.committed() > before + 100; }), 70u);
+  EXPECT_EQ(w.core(old).counters().step_downs_own_disk, 1u);
 }
 
 TEST(Stall, R07ALeaderThatIsAnsweredButCannotCommitGivesWayWhateverIsRead) {
@@ -267,7 +284,7 @@ TEST(Stall, OnlyWhoIsHeardCountsAmongThoseThatDoWithoutTheLeader) {
   n.ack(5, 1);  // and is silent from now on
   pass(30);
   n.ack(3, 1);
-  pass(200);
+  pass(65);
   EXPECT_EQ(n.core.role(), Role::leader) << "without it and node 5 only two have the entry";
   n.ack(4, 1);
   pass(1000);

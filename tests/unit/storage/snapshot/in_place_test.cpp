@@ -33,7 +33,9 @@ class Mounted : public rocksdb::FileSystemWrapper {
   }
   IOStatus LinkFile(const std::string& from, const std::string& to, const rocksdb::IOOptions& options,
                     rocksdb::IODebugContext* debug) override {
-    return crosses(from, to) ? IOStatus::NotSupported() : target()->LinkFile(from, to, options, debug);
+    if (crosses(from, to))
+      return IOStatus::NotSupported();
+    return FileSystemWrapper::LinkFile(from, to, options, debug);
   }
 
  private:
