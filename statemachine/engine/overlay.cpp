@@ -243,6 +243,7 @@ void Overlay::erase_all() {
   cache_.clear();
   index_.reset();
   database_first_ms_ = 0;
+  database_first_key_.clear();
   first_unsure_ = false;
   state_.keys = 0;
   state_.keys_with_expiry = 0;
@@ -271,8 +272,10 @@ void Overlay::add_deadline(std::uint64_t deadline_ms, const std::string& key) {
   if (now_->removed.erase(deadline) != 0) {
     // The iterator may have gone past this row; it may be the database's first again.
     index_.reset();
-    if (database_first_ms_ == 0 || deadline_ms < database_first_ms_)
+    if (database_first_ms_ == 0 || deadline_ms <= database_first_ms_) {
       database_first_ms_ = deadline_ms;
+      database_first_key_.clear();
+    }
   } else {
     now_->added.insert(std::move(deadline));
   }
@@ -299,7 +302,7 @@ std::optional<Overlay::Deadline> Overlay::first_in_database() {
     static const std::string upper(1, data_format::kExpirySpace + 1);
     static const rocksdb::Slice upper_slice(upper);
     index_ = database_.iterate(nullptr, &upper_slice);
-    index_->Seek(data_format::expiry_row(database_first_ms_, {}));
+    index_->Seek(data_format::expiry_row(database_first_ms_, database_first_key_));
   }
   for (; index_->Valid(); index_->Next()) {
     const auto parts = data_format::parse_expiry_row(index_->key().ToStringView());
@@ -308,6 +311,7 @@ std::optional<Overlay::Deadline> Overlay::first_in_database() {
     Deadline deadline{parts->deadline_ms, std::string(parts->key)};
     if (!now_->removed.contains(deadline)) {
       database_first_ms_ = deadline.first;
+      database_first_key_ = deadline.second;
       first_unsure_ = false;
       return deadline;
     }
@@ -315,6 +319,7 @@ std::optional<Overlay::Deadline> Overlay::first_in_database() {
   if (!index_->status().ok())
     throw StorageFailure(state_machine_error(StorageVerb::read, index_->status(), "index of deadlines"));
   database_first_ms_ = 0;
+  database_first_key_.clear();
   first_unsure_ = false;
   return std::nullopt;
 }
@@ -346,6 +351,10 @@ void Overlay::load_first_deadline() {
 std::shared_ptr<const Generation> Overlay::end_generation(std::shared_ptr<const KeyTable> keys_of_old,
                                                           std::uint64_t most_bytes) {
   const auto first = first_deadline();
+  // The rows that this generation adds join those of the database.
+  const bool adds_there = !now_->added.empty() && now_->added.begin()->first == first;
+  if (first != database_first_ms_ || adds_there)
+    database_first_key_.clear();
   auto next = std::make_shared<Generation>();
   if (before_)
     earlier_.take(*before_, std::move(keys_of_old));

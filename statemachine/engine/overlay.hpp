@@ -127,6 +127,8 @@ class Overlay final : public KeyView {
   /// The earliest deadline of the database's index that this generation does not remove; 0: none. Below it
   /// there are only the traces of removed rows, which are slow to walk over: every search begins here.
   std::uint64_t database_first_ms_ = 0;
+  /// The same among the rows of that deadline, of which there may be millions: none with a lower key is left.
+  std::string database_first_key_;
   /// That row may be removed by now, so the index must be asked: it is there or behind.
   bool first_unsure_ = false;
   std::unique_ptr<rocksdb::Iterator> index_;

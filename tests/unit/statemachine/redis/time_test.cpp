@@ -122,5 +122,23 @@ TEST_F(Time, AnExpiredKeyThatIsStillThereIsReplacedCleanly) {
   EXPECT_EQ(write("DEL k0"), "(integer) 1");
 }
 
+TEST(ManyKeysOfOneExpiryTime, NoneIsSkippedWhenTheSearchResumesAmongThem) {
+  Folder folder;
+  Machine machine(folder.path("data"));
+  const auto set = [&](int i) { machine.write("SET k" + std::to_string(i) + " v PXAT 1800000000000"); };
+  for (int i = 100; i < 200; ++i) set(i);
+  ASSERT_TRUE(machine->flush());
+  for (int i = 100; i < 150; ++i) machine.write("DEL k" + std::to_string(i));
+  set(120);  // its row is still in the database
+  ASSERT_TRUE(machine->flush());
+  machine.write("DEL k120");
+  set(110);  // a new row, before the first one there
+  ASSERT_TRUE(machine->flush());
+  machine.now_ms = 1'800'000'000'000;
+  for (int i = 0; i < 4; ++i) machine.tick();
+  EXPECT_EQ(machine.read("DBSIZE"), "(integer) 0");
+  EXPECT_EQ(machine.next_deadline_ms, 0u);
+}
+
 }  // namespace
 }  // namespace kiwi::test
