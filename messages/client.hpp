@@ -21,7 +21,8 @@ struct RedisCommand {
 struct ClientRequest {
   static constexpr const char* name = "ClientRequest";
   RedisCommand command;
-  auto fields() { return std::tie(command); }
+  std::uint8_t database = 0;  // below kDatabases; others than 0 need feature level 3
+  auto fields() { return std::tie(command, database); }
   friend bool operator==(const ClientRequest&, const ClientRequest&) = default;
 };
 

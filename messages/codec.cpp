@@ -20,7 +20,7 @@ inline void check_known(EntryKind kind) {
     throw cereal::Exception("unknown kind of entry");
 }
 inline void check_known(Reply::Type type) {
-  if (type > Reply::Type::verbatim)
+  if (type > Reply::Type::push)
     throw cereal::Exception("unknown type of reply");
 }
 inline void check_known(InstallState state) {
@@ -203,17 +203,19 @@ std::uint64_t encoded_request_bytes(const RedisCommand& command) {
   return bytes;
 }
 
-void encode_request_to(const RedisCommand& command, std::string& out) {
-  out.reserve(out.size() + encoded_request_bytes(command));
+void encode_request_to(const RedisCommand& command, std::string& out, std::uint8_t database) {
+  out.reserve(out.size() + encoded_request_bytes(command) + sizeof database);
   Writer writer(out);
-  writer.write_plain(kFormatVersion);
+  writer.write_plain(database == 0 ? kFormatVersion : kDatabaseRequestVersion);
+  if (database != 0)
+    writer.write_plain(database);
   writer.write_length(command.args.size());
   for (const auto& arg : command.args) writer.write_text(arg.view());
 }
 
 Bytes encode_request(const ClientRequest& request) {
   std::string out;
-  encode_request_to(request.command, out);
+  encode_request_to(request.command, out, request.database);
   return Bytes(std::move(out));
 }
 
@@ -222,13 +224,18 @@ Decoded<ClientRequest> decode_request(const Bytes& payload) {
     if (payload.size() > kMaxRequestBytes)
       throw cereal::Exception("request too large");
     Reader reader(payload);
-    reader.expect_version();
+    reader.expect_version(kDatabaseRequestVersion);
+    ClientRequest request;
+    if (reader.version() == kDatabaseRequestVersion) {
+      request.database = reader.take_plain<std::uint8_t>();
+      if (request.database == 0 || request.database >= kDatabases)
+        throw cereal::Exception("no such database");
+    }
     const auto count = reader.take_length(kRequestArgumentBytes);
     if (count > kMaxArguments)
       throw cereal::Exception("too many arguments");
     if (count == 0)
       throw cereal::Exception("no command");
-    ClientRequest request;
     request.command.args.reserve(count);
     for (std::size_t i = 0; i < count; ++i) request.command.args.push_back(reader.take_window());
     reader.expect_end();

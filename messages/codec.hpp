@@ -16,6 +16,7 @@
 //   string, Bytes      [u32 length][bytes]                vector  [u32 count][elements]
 //
 //   ClientRequest    [u8 1][fields], so: [u8 1][u32 count] and for each argument [u32 length][bytes]
+//                    for another database than 0: [u8 2][u8 database][u32 count] and the arguments
 //   ClientResponse   [u8 1][fields]
 //   Membership       [u8 1 or 2][fields][u64 checksum64 of all before]; so are Vote, SnapshotMeta,
 //   SnapshotManifest Entry            [u8 1][u8 kind][u64 term][u64 index][u64 stamp_ms][payload][u64
@@ -66,8 +67,8 @@ std::uint64_t checksum64(std::string_view bytes);
 // least one argument, at most kMaxArguments, at most kMaxRequestBytes in all; else decode fails.
 Bytes encode_request(const ClientRequest& request);
 /// Appends the encoded request of this command to `out`, for batches that share one buffer.
-void encode_request_to(const RedisCommand& command, std::string& out);
-/// The size that encode_request would give, without encoding.
+void encode_request_to(const RedisCommand& command, std::string& out, std::uint8_t database = 0);
+/// The size that encode_request would give for database 0, without encoding.
 std::uint64_t encoded_request_bytes(const RedisCommand& command);
 Decoded<ClientRequest> decode_request(const Bytes& payload);
 

@@ -31,6 +31,8 @@ constexpr std::uint8_t kFormatVersion = 1;
 constexpr std::uint8_t kWideMembershipVersion = 2;
 /// The same for a membership above the base feature level.
 constexpr std::uint8_t kFeatureLevelVersion = 3;
+/// Of a request that names its database.
+constexpr std::uint8_t kDatabaseRequestVersion = 2;
 constexpr std::size_t kLengthBytes = sizeof(std::uint32_t);
 constexpr std::size_t kChecksumBytes = sizeof(std::uint64_t);
 

@@ -93,6 +93,9 @@ struct MutantRow {
   X(reads_behind_entries,        "K77", "reads that lie between entries are answered behind all of them")          \
   X(lost_link_deposes,           "K74", "any lost connection to the leader counts as its end, also when it is heard")   \
   X(clock_step_forgotten,        "K78", "a restarted node goes on from the time before a clock step")                   \
+  X(dropped_pages_written,       "K94", "pages that were not written yet outlive their flushed database")                   \
+  X(rollback_keeps_records,      "K95", "a rollback leaves the records of keys as the command changed them")                \
+  X(random_by_node,              "K96", "the random numbers of an entry depend on what its node has done before")           \
   X(always_wrong,                "K19", "the canary: every 50th answer to a read of a string is another one")
 
 struct MarkRow {
@@ -186,6 +189,9 @@ struct MarkRow {
   X("write.timed_out",           "a write was given up because it took too long")                                    \
   X("write.replaced",            "another entry was committed in the place of a waiting write")                      \
   X("write.refused_overloaded",  "a write was refused because of a limit")                                           \
+  X("apply.inline_missed",       "an inline batch needed the disk or too much work, and went to the machine's thread")   \
+  X("apply.rolled_back",         "changes of a command, or of an inline batch, were undone")                             \
+  X("data.range_dropped",        "a database or a large collection was dropped as a range of rows")                      \
   X("apply.at_once",             "entries were applied on the core's own thread")                                        \
   X("apply.many",                "a batch of several entries was applied")                                           \
   X("apply.fetched",             "entries to be applied were read back from disk")                                   \

@@ -13,7 +13,8 @@ namespace kiwi {
 
 /// Where every log starts: what version 0.1.0 writes.
 inline constexpr std::uint16_t kBaseFeatureLevel = 2;
-/// Clock step entries; data format 2; log format 6; an unknown command in the log stops a replica.
+/// Collections and databases; clock step entries; data format 2; log format 6; an unknown command in the log
+/// stops a replica.
 inline constexpr std::uint16_t kFeatureLevel3 = 3;
 /// The newest that this binary supports.
 inline constexpr std::uint16_t kNewestFeatureLevel = kFeatureLevel3;

@@ -26,6 +26,9 @@ Reply Reply::nil_array() { return with_elements(Type::nil_array, {}); }
 Reply Reply::array(std::vector<Reply> elements) { return with_elements(Type::array, std::move(elements)); }
 Reply Reply::map(std::vector<Reply> pairs) { return with_elements(Type::map, std::move(pairs)); }
 Reply Reply::set(std::vector<Reply> elements) { return with_elements(Type::set, std::move(elements)); }
+Reply Reply::pairs(std::vector<Reply> elements) { return with_elements(Type::pairs, std::move(elements)); }
+Reply Reply::keyed(std::vector<Reply> elements) { return with_elements(Type::keyed, std::move(elements)); }
+Reply Reply::push(std::vector<Reply> elements) { return with_elements(Type::push, std::move(elements)); }
 Reply Reply::number(std::string formatted) { return with_text(Type::number, Bytes(std::move(formatted))); }
 Reply Reply::boolean(bool b) {
   Reply r;

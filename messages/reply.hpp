@@ -26,6 +26,9 @@ struct Reply {
     number,     // a double: RESP2 bulk, RESP3 ,  (text holds it already formatted)
     boolean,    // RESP2 :0 or :1, RESP3 #f or #t
     verbatim,   // RESP2 bulk, RESP3 =txt:
+    pairs,      // RESP2 flat array, RESP3 array of arrays of two: members with their scores
+    keyed,      // RESP2 array of arrays of two, RESP3 map: streams with their entries
+    push,       // RESP2 array, RESP3 >
   };
   Type type = Type::nil;
   std::int64_t integer = 0;
@@ -50,6 +53,10 @@ struct Reply {
   static Reply array(std::vector<Reply> elements);
   static Reply map(std::vector<Reply> pairs);
   static Reply set(std::vector<Reply> elements);
+  /// These two take first, second, first, second, ...
+  static Reply pairs(std::vector<Reply> elements);
+  static Reply keyed(std::vector<Reply> elements);
+  static Reply push(std::vector<Reply> elements);
   static Reply number(std::string formatted);
   static Reply boolean(bool b);
   static Reply verbatim(std::string text);

@@ -49,6 +49,16 @@ void write_elements(char mark, std::size_t count, const Reply& reply, RespVersio
   for (const auto& element : reply.elements) write_reply(element, version, out);
 }
 
+void write_in_twos(const Reply& reply, RespVersion version, std::string& out) {
+  KIWI_ASSERT(reply.elements.size() % 2 == 0, "a reply of pairs has half a pair");
+  write_number('*', static_cast<std::int64_t>(reply.elements.size() / 2), out);
+  for (std::size_t i = 0; i < reply.elements.size(); i += 2) {
+    out.append("*2\r\n");
+    write_reply(reply.elements[i], version, out);
+    write_reply(reply.elements[i + 1], version, out);
+  }
+}
+
 }  // namespace
 
 void write_reply(const Reply& reply, RespVersion version, std::string& out) {
@@ -77,6 +87,14 @@ void write_reply(const Reply& reply, RespVersion version, std::string& out) {
       return write_elements('*', reply.elements.size(), reply, version, out);
     case Reply::Type::set:
       return write_elements(resp3 ? '~' : '*', reply.elements.size(), reply, version, out);
+    case Reply::Type::pairs:
+      return resp3 ? write_in_twos(reply, version, out)
+                   : write_elements('*', reply.elements.size(), reply, version, out);
+    case Reply::Type::keyed:
+      return resp3 ? write_elements('%', reply.elements.size() / 2, reply, version, out)
+                   : write_in_twos(reply, version, out);
+    case Reply::Type::push:
+      return write_elements(resp3 ? '>' : '*', reply.elements.size(), reply, version, out);
     case Reply::Type::number:
       return resp3 ? write_line(',', reply.text.view(), out) : write_bulk(reply.text.view(), out);
     case Reply::Type::boolean:

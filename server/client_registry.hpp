@@ -28,6 +28,7 @@ struct ClientInfo {
   std::string_view last_subcommand;        // "list", or empty
   RespVersion version = RespVersion::resp2;
   bool readonly = false;  // READONLY was sent: reads may be stale
+  std::uint8_t database = 0;
   bool no_evict = false;
   bool closing = false;  // QUIT was sent
   std::uint64_t commands = 0;

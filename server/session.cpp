@@ -1,6 +1,5 @@
 #include "server/session.hpp"
 
-#include <limits>
 #include <utility>
 
 #include "messages/assert.hpp"
@@ -14,7 +13,9 @@
 #include "server/info.hpp"
 #include "server/node_status.hpp"
 #include "server/raft_commands.hpp"
+#include "statemachine/commands/common/arguments.hpp"
 #include "statemachine/commands/common/text.hpp"
+#include "statemachine/transaction/command_error.hpp"
 
 namespace kiwi {
 
@@ -27,14 +28,13 @@ std::uint16_t slot_of_first_key(const CommandSpec& spec, const RedisCommand& com
   return key_slot(command.args[first].view());
 }
 
-Reply select_database(std::string_view wanted) {
-  const auto number = parse_integer(wanted);
-  if (!number)
-    return Reply::error("ERR value is not an integer or out of range");
-  if (*number < std::numeric_limits<std::int32_t>::min() ||
-      *number > std::numeric_limits<std::int32_t>::max())
-    return Reply::error("ERR value is out of range, value must between -2147483648 and 2147483647");
-  return *number == 0 ? Reply::ok() : Reply::error("ERR DB index is out of range");
+Reply select_database(std::string_view wanted, ClientInfo& client) {
+  try {
+    client.database = to_database(wanted);
+    return Reply::ok();
+  } catch (const CommandError& error) {
+    return Reply::error(error.text);
+  }
 }
 
 bool is_http(std::string_view name) { return is_word(name, "post") || is_word(name, "host:"); }
@@ -108,7 +108,7 @@ Step Session::on_connection(const CommandSpec& spec, const RedisCommand& command
   if (name == "echo")
     return reply_now(Reply::bulk(args[1]));
   if (name == "select")
-    return reply_now(select_database(args[1].view()));
+    return reply_now(select_database(args[1].view(), info_));
   if (name == "auth")
     return reply_now(authenticate(command));
   if (name == "hello")
@@ -194,6 +194,7 @@ void Session::reset() {
   info_.name.clear();
   info_.version = RespVersion::resp2;
   info_.readonly = false;
+  info_.database = 0;
 }
 
 ReplyNow Session::reply_now(Reply reply) {

@@ -1,38 +1,51 @@
 kiwi_library(statemachine
   SOURCES
+    state_machine.cpp
     backup/backup_folder.cpp
-    commands/command_arguments.cpp
-    commands/command_docs.cpp
-    commands/command_table.cpp
-    commands/common/expiry_option.cpp
-    commands/common/float_text.cpp
-    commands/keys/keys_expire.cpp
-    commands/keys/keys_read.cpp
-    commands/keys/keys_write.cpp
-    commands/strings/lcs.cpp
-    commands/keys/object.cpp
-    commands/registry.cpp
-    commands/keys/scan.cpp
-    commands/strings/strings_number.cpp
-    commands/strings/strings_read.cpp
-    commands/strings/strings_set.cpp
-    commands/common/text.cpp
+    backup/restore_directory.cpp
+    backup/verify_data.cpp
+    backup/verify_snapshots.cpp
     engine/data_format.cpp
-    redis/digest.cpp
-    engine/block_size.cpp
+    engine/expiry_index.cpp
     engine/key_cursor.cpp
     engine/new_table.cpp
     engine/old_generations.cpp
-    engine/read_view.cpp
     engine/record_cache.cpp
     engine/write_back.cpp
-    commands/common/glob.cpp
+    redis/digest.cpp
     redis/redis_machine_open.cpp
-    backup/restore_directory.cpp
-    state_machine.cpp
-    backup/verify_data.cpp
-    backup/verify_snapshots.cpp
+    transaction/page.cpp
+    transaction/collection.cpp
+    transaction/transaction.cpp
+    transaction/tree.cpp
+    types/hash.cpp
+    types/member_key.cpp
+    types/sorted_set.cpp
+    types/string_value.cpp
+    commands/command_arguments.cpp
+    commands/command_docs.cpp
+    commands/command_table.cpp
+    commands/dispatch.cpp
+    commands/registry.cpp
+    commands/common/arguments.cpp
+    commands/common/expiry_option.cpp
+    commands/common/float_text.cpp
+    commands/common/glob.cpp
+    commands/common/sample.cpp
+    commands/common/scan_options.cpp
+    commands/common/text.cpp
+    commands/strings/lcs.cpp
+    commands/strings/strings_number.cpp
+    commands/strings/strings_read.cpp
+    commands/strings/strings_set.cpp
+    commands/keys/databases.cpp
+    commands/keys/keys_expire.cpp
+    commands/keys/keys_read.cpp
+    commands/keys/keys_write.cpp
+    commands/keys/object.cpp
+    commands/keys/scan.cpp
   FAULT_SOURCES
+    engine/overlay_undo.cpp
     redis/checkpoint.cpp
     engine/database.cpp
     engine/generation.cpp
@@ -43,4 +56,12 @@ kiwi_library(statemachine
     redis/redis_machine_snapshots.cpp
     redis/redis_machine_write.cpp
   LINK kiwi::messages kiwi::storage RocksDB::rocksdb-shared)
+# One batch of a unity build for each folder: a new file does not move the others into other batches.
+get_target_property(sources kiwi_statemachine_objects SOURCES)
+foreach(source IN LISTS sources)
+  cmake_path(GET source PARENT_PATH folder)
+  string(MAKE_C_IDENTIFIER "in_${folder}" group)
+  set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
+endforeach()
+set_target_properties(kiwi_statemachine_objects PROPERTIES UNITY_BUILD_MODE GROUP)
 target_include_directories(kiwi_statemachine_objects PRIVATE ${XXHASH_INCLUDE_DIR})

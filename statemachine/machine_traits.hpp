@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "messages/bytes.hpp"
@@ -16,6 +17,9 @@ struct MachineTraits {
   bool expires_in_slices = false;
   /// The reply to a proposal that must not reach the log, or nothing. Called on any thread. May be null.
   std::optional<Reply> (*reject)(const Bytes& payload) = nullptr;
+  /// The feature level that must be active before this payload is proposed or asked. Called on any thread,
+  /// and only while the newest level is not active. Null: the base level.
+  std::uint16_t (*level_of)(const Bytes& payload) = nullptr;
 };
 
 }  // namespace kiwi

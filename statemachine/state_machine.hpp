@@ -33,6 +33,13 @@ struct StateDigest {
   auto fields() { return std::tie(index, hex, keys); }
 };
 
+struct DatabaseStats {
+  static constexpr const char* name = "DatabaseStats";
+  std::uint64_t keys = 0;
+  std::uint64_t keys_with_expiry = 0;
+  auto fields() { return std::tie(keys, keys_with_expiry); }
+};
+
 /// For INFO. Keys include those whose time has passed but whose bytes are still there.
 struct StateStats {
   static constexpr const char* name = "StateStats";
@@ -48,9 +55,11 @@ struct StateStats {
   std::uint64_t keyspace_hits = 0;
   std::uint64_t keyspace_misses = 0;
   ScrubFigures scrub;
+  std::vector<DatabaseStats> databases = {};  // by number; empty: all keys are in database 0
   auto fields() {
     return std::tie(keys, keys_with_expiry, expired_keys, entries_applied, batches_applied, queries,
-                    disk_bytes, memory_bytes, durable_applied, keyspace_hits, keyspace_misses, scrub);
+                    disk_bytes, memory_bytes, durable_applied, keyspace_hits, keyspace_misses, scrub,
+                    databases);
   }
 };
 

@@ -242,7 +242,7 @@ void ClientConnection::execute(const RedisCommand& command, Terms terms) {
     }
     if (terms == Terms::charged)
       charge(slots_.back(), command);
-    shared_->requests.add(session_.id(), slot, submit->mode, command, submit->fast);
+    shared_->requests.add(session_.id(), slot, submit->mode, command, submit->fast, session_.info().database);
     requests_made_ = true;
     return;
   }

@@ -23,11 +23,11 @@ Bytes take_bytes(std::string& gathered) {
 }  // namespace
 
 void ClientRequests::add(std::uint64_t client, std::uint64_t slot, CommandMode mode,
-                         const RedisCommand& command, bool fast) {
+                         const RedisCommand& command, bool fast, std::uint8_t database) {
   auto& bytes = mode == CommandMode::write ? writes_ : reads_;
   const auto begin = bytes.size();
   try {
-    encode_request_to(command, bytes);
+    encode_request_to(command, bytes, database);
     parts_.push_back({begin, bytes.size() - begin});
     commands_.push_back(ClientCommand{client, slot, mode, {}, fast});
     if (parts_.back().size > kLong) {

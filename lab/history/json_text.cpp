@@ -44,7 +44,8 @@ constexpr TypeName kTextTypes[] = {{Type::simple, "simple"},
                                    {Type::bulk, "bulk"},
                                    {Type::number, "number"},
                                    {Type::verbatim, "verbatim"}};
-constexpr TypeName kListTypes[] = {{Type::array, "array"}, {Type::map, "map"}, {Type::set, "set"}};
+constexpr TypeName kListTypes[] = {{Type::array, "array"}, {Type::map, "map"},     {Type::set, "set"},
+                                   {Type::pairs, "pairs"}, {Type::keyed, "keyed"}, {Type::push, "push"}};
 constexpr TypeName kEmptyTypes[] = {{Type::nil, "nil"}, {Type::nil_array, "nil_array"}};
 
 tl::expected<Reply, std::string> reply_at(const Json& json, int depth);

@@ -49,6 +49,9 @@ std::string describe_at(const Reply& reply, int depth) {
     case Type::array:
     case Type::map:
     case Type::set:
+    case Type::pairs:
+    case Type::keyed:
+    case Type::push:
       return elements_of(reply, depth);
   }
   return "?";

@@ -44,6 +44,9 @@ std::string to_text(const Reply& reply) {
       return reply.integer != 0 ? "(true)" : "(false)";
     case Reply::Type::array:
     case Reply::Type::map:
+    case Reply::Type::pairs:
+    case Reply::Type::keyed:
+    case Reply::Type::push:
     case Reply::Type::set: {
       std::string text = "[";
       for (const Reply& element : reply.elements) {

@@ -59,8 +59,9 @@ LIBRARIES = {
 # A subfolder includes only itself, those before it in its list, and the files at the top of its part.
 LAYERS = {
     "storage": ["fs", "snapshot", "db", "log", "testing"],
-    "statemachine": ["engine", "commands", "redis", "backup"],
-    "statemachine/commands": ["common", "strings", "keys"],
+    "statemachine": ["engine", "transaction", "types", "commands", "redis", "backup"],
+    "statemachine/commands": ["common", "strings", "bitmaps", "hyperloglog", "hashes", "lists", "sets", "sorted_sets", "geo",
+                              "streams", "dump", "keys"],
     "actors": ["runtime", "net", "log_store", "state_machine", "snapshot_builder", "peers", "clients", "raft_core",
                "lifecycle"],
 }

@@ -12,6 +12,7 @@
 #include "statemachine/engine/database.hpp"
 #include "statemachine/redis/checkpoint.hpp"
 #include "statemachine/redis/digest.hpp"
+#include "statemachine/transaction/collection.hpp"
 #include "storage/db/cut_manifest.hpp"
 #include "storage/fs/real_env.hpp"
 #include "storage/snapshot/snapshot_files.hpp"
@@ -167,7 +168,8 @@ class Verifier {
         add(what, folder_, "the row cannot be decoded, or is not in its place");
     };
     switch (row.empty() ? '\0' : row.front()) {
-      case data_format::kKeySpace: {
+      case data_format::kKeySpace:
+      case data_format::kOtherKeySpace: {
         ++report_.keys;
         const auto parts = data_format::parse_key_row(row);
         data_format::Meta meta;
@@ -177,21 +179,35 @@ class Verifier {
         else if (parts->hash != data_format::key_hash(parts->key) ||
                  !data_format::decode_record(value, meta, payload))
           bad("key " + printable(parts->key) + " of the data database");
+        else if (data_format::is_collection(meta) && !take_collection(meta, payload))
+          bad("the collection " + printable(parts->key) + " of the data database");
         return;
       }
       case data_format::kExpirySpace:
+      case data_format::kOtherExpirySpace:
         ++report_.keys_with_expiry;
         if (!data_format::parse_expiry_row(row))
           bad("a deadline of the data database");
         return;
-      case data_format::kCollectionSpace:
-      case data_format::kGarbageSpace:
+      case data_format::kPageSpace:
+        ++pages_;
+        if (!data_format::parse_page_row(row) || !Page::well_formed(value))
+          bad("a page of the data database");
         return;
       case data_format::kSystemSpace:
         return;  // read_checkpoint() decoded them
       default:
         bad("a row of the data database");
     }
+  }
+
+  bool take_collection(const data_format::Meta& meta, std::string_view payload) {
+    const auto parts = parse_collection(meta.type, Bytes(nullptr, payload));
+    if (!parts)
+      return false;
+    pages_in_use_ += parts->pages.in_use;
+    return std::ranges::all_of(parts->roots,
+                               [](const Page& root) { return Page::well_formed(root.bytes().view()); });
   }
 
   /// Of the bytes of all tables, when so many rows are read.
@@ -210,6 +226,10 @@ class Verifier {
     };
     compare("keys", report_.keys, state_.keys);
     compare("keys with a deadline", report_.keys_with_expiry, state_.keys_with_expiry);
+    if (pages_ != pages_in_use_)
+      add("data database", folder_,
+          "it has " + std::to_string(pages_) + " pages, and its collections say " +
+              std::to_string(pages_in_use_));
   }
 
   rocksdb::Env& env_;
@@ -222,6 +242,8 @@ class Verifier {
   data_format::SystemState state_;
   std::uint64_t table_bytes_ = 0;
   std::size_t bad_rows_ = 0;
+  std::uint64_t pages_ = 0;
+  std::uint64_t pages_in_use_ = 0;
 };
 
 }  // namespace

@@ -11,11 +11,17 @@ namespace kiwi {
 namespace {
 
 constexpr std::pair<CommandFlag, std::string_view> kFlagNames[] = {
-    {kFlagWrite, "write"},          {kFlagReadonly, "readonly"},
-    {kFlagDenyoom, "denyoom"},      {kFlagAdmin, "admin"},
-    {kFlagNoscript, "noscript"},    {kFlagLoading, "loading"},
-    {kFlagStale, "stale"},          {kFlagFast, "fast"},
-    {kFlagNoAuth, "no_auth"},       {kFlagMovableKeys, "movablekeys"},
+    {kFlagWrite, "write"},
+    {kFlagReadonly, "readonly"},
+    {kFlagDenyoom, "denyoom"},
+    {kFlagAdmin, "admin"},
+    {kFlagNoscript, "noscript"},
+    {kFlagBlocking, "blocking"},
+    {kFlagLoading, "loading"},
+    {kFlagStale, "stale"},
+    {kFlagFast, "fast"},
+    {kFlagNoAuth, "no_auth"},
+    {kFlagMovableKeys, "movablekeys"},
     {kFlagAllowBusy, "allow_busy"},
 };
 

@@ -23,7 +23,7 @@ constexpr std::size_t kQuotedBytes = 128;
 
 const CommandSpec* find_handler(std::string_view name) {
   const auto* spec = find_command_name(name);
-  return spec != nullptr && (spec->read != nullptr || spec->write != nullptr) ? spec : nullptr;
+  return spec != nullptr && is_for_machine(*spec) ? spec : nullptr;
 }
 
 const CommandSpec* find_command(const RedisCommand& command) {

@@ -8,19 +8,26 @@
 #include "statemachine/commands/command_rows_connection.hpp"
 #include "statemachine/commands/command_rows_node.hpp"
 #include "statemachine/commands/command_table.hpp"
-#include "statemachine/commands/common/handler.hpp"
+#include "statemachine/commands/common/command_groups.hpp"
 #include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 namespace {
 
+struct Group {
+  std::span<const CommandSpec> commands;
+  std::uint16_t level = kBaseFeatureLevel;
+};
+
 std::vector<CommandSpec> declared_commands() {
-  using Group = std::span<const CommandSpec>;
+  const Group groups[] = {
+      {command_rows::kConnection}, {command_rows::kNode}, {string_write_commands()},
+      {string_read_commands()},    {number_commands()},   {key_write_commands()},
+      {key_read_commands()},       {expire_commands()},   {database_commands(), kFeatureLevel3},
+  };
   std::vector<CommandSpec> all;
-  for (const auto group :
-       {string_write_commands(), string_read_commands(), number_commands(), key_write_commands(),
-        key_read_commands(), expire_commands(), Group(command_rows::kConnection), Group(command_rows::kNode)})
-    all.insert(all.end(), group.begin(), group.end());
+  for (const auto& group : groups)
+    for (const auto& spec : group.commands) all.emplace_back(spec).level = group.level;
   std::ranges::sort(all, {}, &CommandSpec::name);
   return all;
 }
@@ -67,9 +74,8 @@ struct Registry {
     positions.fill(kNone);
     for (const auto& spec : commands) {
       KIWI_ASSERT(spec.name.size() <= kLongestName, "a name fits a PackedName");
-      KIWI_ASSERT((spec.read != nullptr) == (spec.place == CommandPlace::read) &&
-                      (spec.write != nullptr) == (spec.place == CommandPlace::write),
-                  "a command has the handler of its place");
+      KIWI_ASSERT(spec.has_subcommands || (spec.handler != nullptr) == is_for_machine(spec),
+                  "the commands of the state machine have handlers");
       const auto name = pack(spec.name);
       const auto bucket = probe(name);
       KIWI_ASSERT(positions[bucket] == kNone, "command names are unique");

@@ -9,6 +9,8 @@ namespace {
 
 constexpr char kRecordFormat = 1;
 constexpr char kStateFormat = 1;
+constexpr char kStateWithDatabases = 2;
+constexpr std::size_t kStateBytes = 1 + 8 * 8;
 constexpr unsigned char kEncodingMask = 3;
 constexpr unsigned char kHasDeadline = 4;
 constexpr unsigned char kHasVersion = 8;
@@ -31,40 +33,101 @@ std::uint64_t get_le64(const char* from) {
   return x;
 }
 
-std::string space_and_number(char space, std::uint64_t number, std::string_view rest) {
-  std::string row;
-  row.reserve(9 + rest.size());
-  row.push_back(space);
+void append_be64(std::uint64_t x, std::string& to) {
   char be[8];
-  put_be64(number, be);
-  row.append(be, sizeof be);
-  row.append(rest);
-  return row;
+  put_be64(x, be);
+  to.append(be, sizeof be);
+}
+
+/// The rows of one kind: keyspace 0 has a space of its own.
+struct Spaces {
+  char first;
+  char others;
+
+  std::string prefix(KeyspaceId keyspace, std::size_t more_bytes = 0) const {
+    std::string row;
+    row.reserve(9 + more_bytes);
+    row.push_back(keyspace == 0 ? first : others);
+    if (keyspace != 0)
+      append_be64(keyspace, row);
+    return row;
+  }
+  std::string row(KeyspaceId keyspace, std::uint64_t number, std::string_view key) const {
+    auto bytes = prefix(keyspace, 8 + key.size());
+    append_be64(number, bytes);
+    return bytes.append(key);
+  }
+  RowRange range(KeyspaceId keyspace) const {
+    return {prefix(keyspace),
+            keyspace == 0 ? std::string(1, static_cast<char>(first + 1)) : prefix(keyspace + 1)};
+  }
+  template <class Parts>
+  std::optional<Parts> parse(std::string_view bytes) const {
+    if (bytes.size() >= 9 && bytes[0] == first)
+      return Parts{get_be64(bytes.data() + 1), bytes.substr(9), 0};
+    if (bytes.size() >= 17 && bytes[0] == others && get_be64(bytes.data() + 1) != 0)
+      return Parts{get_be64(bytes.data() + 9), bytes.substr(17), get_be64(bytes.data() + 1)};
+    return std::nullopt;
+  }
+};
+constexpr Spaces kKeys{kKeySpace, kOtherKeySpace};
+constexpr Spaces kExpiries{kExpirySpace, kOtherExpirySpace};
+
+bool has_only_first_database(const SystemState& state) {
+  for (KeyspaceId id = 0; id < kDatabases; ++id)
+    if (state.databases[id].id != id || (id != 0 && state.databases[id].keys != 0))
+      return false;
+  return true;
 }
 
 }  // namespace
 
 std::uint64_t key_hash(std::string_view key) { return XXH3_64bits(key.data(), key.size()); }
 
-std::string key_row(std::uint64_t hash, std::string_view key) {
-  return space_and_number(kKeySpace, hash, key);
+std::string key_row(std::uint64_t hash, std::string_view key, KeyspaceId keyspace) {
+  return kKeys.row(keyspace, hash, key);
 }
-std::string key_row_from(std::uint64_t hash) { return space_and_number(kKeySpace, hash, {}); }
+RowRange key_rows(KeyspaceId keyspace) { return kKeys.range(keyspace); }
+std::optional<KeyRowParts> parse_key_row(std::string_view row) { return kKeys.parse<KeyRowParts>(row); }
 
-std::optional<KeyRowParts> parse_key_row(std::string_view row) {
-  if (row.size() < 9 || row[0] != kKeySpace)
-    return std::nullopt;
-  return KeyRowParts{get_be64(row.data() + 1), row.substr(9)};
+std::string expiry_row(std::uint64_t deadline_ms, std::string_view key, KeyspaceId keyspace) {
+  return kExpiries.row(keyspace, deadline_ms, key);
 }
-
-std::string expiry_row(std::uint64_t deadline_ms, std::string_view key) {
-  return space_and_number(kExpirySpace, deadline_ms, key);
-}
-
+RowRange expiry_rows(KeyspaceId keyspace) { return kExpiries.range(keyspace); }
 std::optional<ExpiryRowParts> parse_expiry_row(std::string_view row) {
-  if (row.size() < 9 || row[0] != kExpirySpace)
+  return kExpiries.parse<ExpiryRowParts>(row);
+}
+
+PageRow page_row(const PageId& id) {
+  PageRow row;
+  row.bytes[0] = kPageSpace;
+  put_be64(id.keyspace, row.bytes + 1);
+  put_be64(id.version, row.bytes + 9);
+  put_be64(id.page, row.bytes + 17);
+  return row;
+}
+RowRange page_rows(KeyspaceId keyspace) {
+  return {std::string(page_row({keyspace, 0, 0}).view()), std::string(page_row({keyspace + 1, 0, 0}).view())};
+}
+RowRange page_rows(KeyspaceId keyspace, std::uint64_t version) {
+  return {std::string(page_row({keyspace, version, 0}).view()),
+          std::string(page_row({keyspace, version + 1, 0}).view())};
+}
+std::optional<PageId> parse_page_row(std::string_view row) {
+  if (row.size() != sizeof(PageRow) || row[0] != kPageSpace)
     return std::nullopt;
-  return ExpiryRowParts{get_be64(row.data() + 1), row.substr(9)};
+  return PageId{get_be64(row.data() + 1), get_be64(row.data() + 9), get_be64(row.data() + 17)};
+}
+
+void append_page_counts(const PageCounts& counts, std::string& payload) {
+  char le[PageCounts::kBytes];
+  put_le64(counts.allocated, le);
+  put_le64(counts.in_use, le + 8);
+  payload.append(le, sizeof le);
+}
+PageCounts page_counts_of(std::string_view payload) {
+  KIWI_ASSERT(payload.size() >= PageCounts::kBytes, "decode_record() takes no shorter collection");
+  return {get_le64(payload.data()), get_le64(payload.data() + 8)};
 }
 
 RecordHeader encode_record_header(const Meta& meta) {
@@ -93,8 +156,7 @@ bool decode_record(std::string_view value, Meta& meta, std::string_view& payload
     return false;
   const auto type = static_cast<unsigned char>(value[1]);
   const auto flags = static_cast<unsigned char>(value[2]);
-  if (type < 1 || type > 5 || (flags & ~(kEncodingMask | kHasDeadline | kHasVersion)) != 0 ||
-      (flags & kEncodingMask) > 2)
+  if (type < 1 || type > 6 || (flags & ~(kEncodingMask | kHasDeadline | kHasVersion)) != 0)
     return false;
   meta.type = static_cast<ValueType>(type);
   meta.encoding = static_cast<StringEncoding>(flags & kEncodingMask);
@@ -114,11 +176,12 @@ bool decode_record(std::string_view value, Meta& meta, std::string_view& payload
     return false;
   payload = value.substr(at);
   meta.payload_bytes = payload.size();
-  return true;
+  return is_collection(meta) ? payload.size() >= PageCounts::kBytes : meta.version == 0;
 }
 
 std::string encode_state(const SystemState& state) {
-  std::string out(1, kStateFormat);
+  const bool is_short = has_only_first_database(state);
+  std::string out(1, is_short ? kStateFormat : kStateWithDatabases);
   auto add = [&](std::uint64_t x) {
     char le[8];
     put_le64(x, le);
@@ -132,11 +195,20 @@ std::string encode_state(const SystemState& state) {
   add(state.keys);
   add(state.keys_with_expiry);
   add(state.next_version);
+  if (is_short)
+    return out;
+  for (const auto& keyspace : state.databases) {
+    add(keyspace.id);
+    add(keyspace.keys);
+    add(keyspace.keys_with_expiry);
+  }
   return out;
 }
 
 std::optional<SystemState> decode_state(std::string_view value) {
-  if (value.size() != 1 + 8 * 8 || value[0] != kStateFormat)
+  const bool is_short = value.size() == kStateBytes;
+  if ((!is_short && value.size() != kStateBytes + std::size_t{kDatabases} * 3 * 8) ||
+      value[0] != (is_short ? kStateFormat : kStateWithDatabases))
     return std::nullopt;
   std::size_t at = 1;
   auto take = [&] {
@@ -153,6 +225,10 @@ std::optional<SystemState> decode_state(std::string_view value) {
   state.keys = take();
   state.keys_with_expiry = take();
   state.next_version = take();
+  if (is_short)
+    state.databases[0] = {0, state.keys, state.keys_with_expiry};
+  else
+    for (auto& keyspace : state.databases) keyspace = {take(), take(), take()};
   return state;
 }
 

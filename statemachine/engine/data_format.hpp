@@ -7,8 +7,9 @@
 //   space  row key                                     row value
 //   'k'    'k' be64(hash) key                          record of the key, drawn below
 //   'e'    'e' be64(deadline_ms) key                   empty: the index of keys that have a deadline
-//   'c'    'c' be64(version) subkey                    reserved: elements of lists, hashes, sets, sorted sets
-//   'g'    'g' be64(version)                           reserved: a deleted collection whose elements remain
+//   'K'    'K' be64(keyspace) be64(hash) key           as 'k', for another keyspace than 0
+//   'E'    'E' be64(keyspace) be64(deadline_ms) key    as 'e', likewise
+//   'c'    'c' be64(keyspace) be64(version) be64(page) a page of a collection (transaction/page.hpp)
 //   's'    's' "format"                                magic "kiwi-data", le32(format version)
 //          's' "membership"                            messages/codec.hpp: encode_membership
 //          's' "state"                                 the SystemState, drawn below
@@ -17,21 +18,27 @@
 //   payload
 //            flags: bits 0-1 StringEncoding; bit 2: has expire_at_ms; bit 3: has version; others 0
 //            payload of a string: its bytes
-//   state:   u8 kStateFormat | le64 each of: applied term, applied index, clock_ms, membership term,
+//            payload of a collection or a chunked string: le64 pages ever allocated | le64 pages in use |
+//            header and roots (transaction/collection.hpp)
+//   state:   u8 1 or 2 | le64 each of: applied term, applied index, clock_ms, membership term,
 //            membership index, keys, keys_with_expiry, next_version
+//            with 2, for each database: le64 each of keyspace, keys, keys_with_expiry
+//            1 stands for: database n is keyspace n, and all keys are in database 0
 //
 // hash is XXH3-64 of the key's bytes, without a seed. Rows in hash order make a SCAN cursor a plain integer
 // that means the same on every node: the upper kCursorBits bits of the next hash. 48 bits stay below 2^53, so
 // that clients which keep numbers as doubles do not spoil it.
 //
-// Collections (later): the record holds version and element count, elements are rows under the version. A
-// version is drawn from next_version and never used twice, so deleting or replacing a big collection is one
-// 'g' row plus the record, and RENAME moves the record only. The rows are removed later, by range.
+// A database is a name for a keyspace. SWAPDB swaps names; a flushed database gets a new keyspace. A
+// collection gets a version with its first page. Both numbers are drawn from next_version (a keyspace's
+// plus kDatabases) and never used twice, so to delete either is to drop a range of rows, and RENAME moves the
+// record only.
 //
 // What may never change without a new kFormatVersion: the spaces, the hash and its use, every layout above.
 // All rows are the same bytes on every node at the same applied index, which is what digests compare.
 // Anything that is true of one node only does not belong into this database.
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -41,11 +48,12 @@
 #include "messages/bytes.hpp"
 #include "messages/feature_level.hpp"
 #include "messages/ids.hpp"
+#include "messages/limits.hpp"
 
 namespace kiwi::data_format {
 
-/// The newest. It differs from format 1 only in that the membership may have a feature level, which version
-/// 0.1.0 would take for corruption. The format row changes in one step with the membership row.
+/// The newest. Format 1 has only strings in keyspace 0, and no feature level in its membership; its rows are
+/// rows of format 2 as they are. The format row changes in one step with the membership row.
 inline constexpr std::uint32_t kFormatVersion = 2;
 constexpr std::uint32_t format_at(std::uint16_t feature_level) {
   return feature_level >= kFeatureLevel3 ? kFormatVersion : 1;
@@ -55,8 +63,9 @@ inline constexpr unsigned kCursorBits = 48;
 
 inline constexpr char kKeySpace = 'k';
 inline constexpr char kExpirySpace = 'e';
-inline constexpr char kCollectionSpace = 'c';
-inline constexpr char kGarbageSpace = 'g';
+inline constexpr char kOtherKeySpace = 'K';
+inline constexpr char kOtherExpirySpace = 'E';
+inline constexpr char kPageSpace = 'c';
 inline constexpr char kSystemSpace = 's';
 
 inline constexpr std::string_view kFormatRow = "sformat";
@@ -64,13 +73,14 @@ inline constexpr std::string_view kMembershipRow = "smembership";
 inline constexpr std::string_view kStateRow = "sstate";
 
 /// The values are part of the format: never renumber.
-enum class ValueType : std::uint8_t { string = 1, list = 2, hash = 3, set = 4, zset = 5 };
+enum class ValueType : std::uint8_t { string = 1, list = 2, hash = 3, set = 4, zset = 5, stream = 6 };
 
 /// What OBJECT ENCODING is to say about a string beyond what its bytes show.
 enum class StringEncoding : std::uint8_t {
   automatic = 0,  // int if it reads as an integer, else embstr or raw by its length
   raw = 1,        // changed in place (APPEND, SETRANGE)
   text = 2,       // never int, else by its length (INCRBYFLOAT)
+  chunked = 3,    // as raw, and the payload is that of a collection (types/string_value.hpp)
 };
 
 /// All of a record but its payload.
@@ -79,7 +89,7 @@ struct Meta {
   StringEncoding encoding = StringEncoding::automatic;
   std::uint64_t written_ms = 0;    // clock of the machine when last written
   std::uint64_t expire_at_ms = 0;  // 0: never
-  std::uint64_t version = 0;       // 0: none (strings)
+  std::uint64_t version = 0;       // 0: it never had a page
   std::uint64_t payload_bytes = 0;
 };
 
@@ -88,33 +98,86 @@ struct Record {
   Bytes payload;
 };
 
+using KeyspaceId = std::uint64_t;
+
+/// What a database names.
+struct Keyspace {
+  KeyspaceId id = 0;
+  std::uint64_t keys = 0;
+  std::uint64_t keys_with_expiry = 0;
+};
+using Databases = std::array<Keyspace, kDatabases>;
+constexpr Databases initial_databases() {
+  Databases databases;
+  for (KeyspaceId id = 0; id < kDatabases; ++id) databases[id].id = id;
+  return databases;
+}
+
 /// What the machine knows besides keys.
 struct SystemState {
   LogId applied;
   std::uint64_t clock_ms = 0;  // the largest timestamp applied since the last clock step
   LogId membership_id;
-  std::uint64_t keys = 0;              // rows in space 'k'
-  std::uint64_t keys_with_expiry = 0;  // rows in space 'e'
+  std::uint64_t keys = 0;              // of all databases: rows in spaces 'k' and 'K'
+  std::uint64_t keys_with_expiry = 0;  // rows in spaces 'e' and 'E'
   std::uint64_t next_version = 1;
+  Databases databases = initial_databases();
 };
 
 std::uint64_t key_hash(std::string_view key);
 
-std::string key_row(std::uint64_t hash, std::string_view key);
-/// The first row of space 'k' whose hash is at least `hash`.
-std::string key_row_from(std::uint64_t hash);
+/// Rows from `begin` up to, but not including, `end`.
+struct RowRange {
+  std::string begin;
+  std::string end;
+};
+
+std::string key_row(std::uint64_t hash, std::string_view key, KeyspaceId keyspace = 0);
+RowRange key_rows(KeyspaceId keyspace);
 struct KeyRowParts {
   std::uint64_t hash = 0;
   std::string_view key;
+  KeyspaceId keyspace = 0;
 };
 std::optional<KeyRowParts> parse_key_row(std::string_view row);
 
-std::string expiry_row(std::uint64_t deadline_ms, std::string_view key);
+std::string expiry_row(std::uint64_t deadline_ms, std::string_view key, KeyspaceId keyspace = 0);
+RowRange expiry_rows(KeyspaceId keyspace);
 struct ExpiryRowParts {
   std::uint64_t deadline_ms = 0;
   std::string_view key;
+  KeyspaceId keyspace = 0;
 };
 std::optional<ExpiryRowParts> parse_expiry_row(std::string_view row);
+
+struct PageId {
+  KeyspaceId keyspace = 0;
+  std::uint64_t version = 0;
+  std::uint64_t page = 0;  // from 1
+};
+/// A page's row key, without an allocation.
+struct PageRow {
+  char bytes[25];
+  std::string_view view() const { return {bytes, sizeof bytes}; }
+};
+PageRow page_row(const PageId& id);
+RowRange page_rows(KeyspaceId keyspace);
+RowRange page_rows(KeyspaceId keyspace, std::uint64_t version);
+std::optional<PageId> parse_page_row(std::string_view row);
+
+/// How the payload of a collection begins.
+struct PageCounts {
+  static constexpr std::size_t kBytes = 16;
+  std::uint64_t allocated = 0;  // the highest page number so far
+  std::uint64_t in_use = 0;
+};
+void append_page_counts(const PageCounts& counts, std::string& payload);
+/// Requires at least PageCounts::kBytes.
+PageCounts page_counts_of(std::string_view payload);
+/// Its payload is that of a collection.
+constexpr bool is_collection(const Meta& meta) {
+  return meta.type != ValueType::string || meta.encoding == StringEncoding::chunked;
+}
 
 /// What stands before the payload. Kept apart from it so that a payload need not be copied to be written.
 struct RecordHeader {

@@ -10,8 +10,8 @@
 #include "rocksdb/filter_policy.h"
 #include "rocksdb/listener.h"
 #include "rocksdb/table.h"
+#include "rocksdb/table_properties.h"
 #include "rocksdb/write_batch.h"
-#include "statemachine/engine/block_size.hpp"
 #include "statemachine/engine/new_table.hpp"
 #include "statemachine/engine/storage_failure.hpp"
 #include "storage/db/database_env.hpp"
@@ -94,6 +94,31 @@ std::optional<StorageError> refuse_directory(rocksdb::Env* env, const std::strin
   return std::nullopt;
 }
 
+/// Asks for the compaction of an SST file with a range tombstone, level by level. RocksDB would leave it, and
+/// what it deletes, until other writes fill those levels.
+class CompactRangeTombstones final : public rocksdb::TablePropertiesCollectorFactory {
+ public:
+  const char* Name() const override { return kName; }
+  rocksdb::TablePropertiesCollector* CreateTablePropertiesCollector(Context) override {
+    return new Collector;
+  }
+
+ private:
+  static constexpr const char* kName = "KiwiCompactRangeTombstones";
+  struct Collector final : rocksdb::TablePropertiesCollector {
+    const char* Name() const override { return kName; }
+    rocksdb::Status AddUserKey(const rocksdb::Slice&, const rocksdb::Slice&, rocksdb::EntryType type,
+                               rocksdb::SequenceNumber, std::uint64_t) override {
+      found = found || type == rocksdb::kEntryRangeDeletion;
+      return rocksdb::Status::OK();
+    }
+    rocksdb::Status Finish(rocksdb::UserCollectedProperties*) override { return rocksdb::Status::OK(); }
+    rocksdb::UserCollectedProperties GetReadableProperties() const override { return {}; }
+    bool NeedCompact() const override { return found; }
+    bool found = false;
+  };
+};
+
 }  // namespace
 
 rocksdb::Options rocksdb_options(const DatabaseOptions& options, const std::shared_ptr<rocksdb::Cache>& cache,
@@ -119,7 +144,6 @@ rocksdb::Options rocksdb_options(const DatabaseOptions& options, const std::shar
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = cache;
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
-  table.flush_block_policy_factory = blocks_sized_by_rows();
   if (!options.simulated) {
     // Indexes and filters grow with the data, so they count in the cache. In partitions, a miss reads 4 KiB
     // instead of a megabyte. Every lookup asks the files of level 0, so theirs stay.
@@ -152,6 +176,7 @@ rocksdb::Options rocksdb_options(const DatabaseOptions& options, const std::shar
     // A table of level 0 is a whole generation of changes (write_back.hpp), so twice RocksDB's number of
     // them: merging them is what large values cost most.
     o.level0_file_num_compaction_trigger = 8;
+    o.table_properties_collector_factories = {std::make_shared<CompactRangeTombstones>()};
     o.compaction_readahead_size = 256u << 10;  // else it reads block by block
   }
   if (read_only) {
@@ -314,7 +339,7 @@ void Database::write_table(const std::function<void(RowSink&)>& give, Index appl
   std::uint64_t rows = 0;
   db_->GetIntProperty(rocksdb::DB::Properties::kNumEntriesActiveMemTable, &rows);
   KIWI_ASSERT(rows == 0, "a table joins when all before it is durable");
-  NewTable table(*db_, options_.dir, compression_);
+  NewTable table(*db_, options_.dir);
   give(table);
   tell(applied);
   if (auto status = table.join(); !status.ok())
@@ -429,6 +454,14 @@ Result<bool> Database::scrub(std::uint64_t max_bytes) { return scrub_->step(max_
 std::uint64_t Database::disk_bytes() const {
   std::uint64_t bytes = 0;
   db_->GetIntProperty(rocksdb::DB::Properties::kTotalSstFilesSize, &bytes);
+  return bytes;
+}
+
+std::uint64_t Database::disk_bytes(std::string_view begin, std::string_view end) const {
+  const rocksdb::Range range(begin, end);
+  std::uint64_t bytes = 0;
+  if (!options_.simulated)
+    db_->GetApproximateSizes(&range, 1, &bytes).PermitUncheckedError();
   return bytes;
 }
 

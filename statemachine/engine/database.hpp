@@ -19,7 +19,6 @@
 #include "messages/storage_error.hpp"
 #include "rocksdb/db.h"
 #include "rocksdb/options.h"
-#include "statemachine/engine/compression_choice.hpp"
 #include "statemachine/engine/row_sink.hpp"
 #include "storage/db/job_pace.hpp"
 #include "storage/db/table_scrub.hpp"
@@ -106,6 +105,8 @@ class Database {
   ScrubFigures scrub_figures() const { return scrub_ ? scrub_->figures() : ScrubFigures{}; }
 
   std::uint64_t disk_bytes() const;
+  /// An estimate for the rows in [begin, end); 0 in a simulation. May read the disk.
+  std::uint64_t disk_bytes(std::string_view begin, std::string_view end) const;
   std::uint64_t memory_bytes() const;
   bool empty();
   const std::string& dir() const { return options_.dir; }
@@ -125,7 +126,6 @@ class Database {
   std::optional<storage::TableScrub> scrub_;
   rocksdb::WriteOptions write_options_;
   rocksdb::ReadOptions read_options_;
-  CompressionChoice compression_;   // of write_table()
   mutable std::mutex marks_mutex_;  // of the next two: writes come from another thread than the rest
   /// (sequence number of RocksDB, applied index after it), oldest first, not yet known to be durable. Thinned
   /// out when long: durable() may then be a little low, never high.

@@ -38,10 +38,11 @@ bool Generation::fetch_content(std::uint64_t hash) const {
   return true;
 }
 
-Generation::Entry& Generation::add(std::uint64_t hash, std::string_view key) {
+Generation::Entry& Generation::add(std::uint64_t hash, std::string_view key,
+                                   data_format::KeyspaceId keyspace) {
   auto& shard = index_[shard_number(hash)];
   shard.make_room_for_one();
-  entries_.push_back({hash, std::string(key), {}});
+  entries_.push_back({hash, std::string(key), keyspace, false, {}});
   shard.put({hash, &entries_.back()});
   return entries_.back();
 }
@@ -50,9 +51,12 @@ bool Generation::destroy_some(std::size_t most) {
   // A key has at most one deadline in each of the sets: they are empty when the entries are.
   for (; most > 0 && !entries_.empty(); --most) {
     entries_.pop_front();
-    for (auto* deadlines : {&added, &removed})
-      if (!deadlines->empty())
-        deadlines->erase(deadlines->begin());
+    for (auto& [keyspace, changes] : expiries)
+      for (auto* deadlines : {&changes.added, &changes.removed})
+        if (!deadlines->empty())
+          deadlines->erase(deadlines->begin());
+    if (!order_.empty())
+      order_.erase(order_.begin());
   }
   return !entries_.empty();
 }
@@ -74,33 +78,84 @@ void Generation::Shard::put(const Place& place) {
   ++used;
 }
 
-std::vector<const Generation::Entry*> Generation::changed_in_order(std::uint64_t from_hash) const {
-  // With copies of the hashes: else each comparison waits for memory.
-  std::vector<Place> places;
-  places.reserve(changed.size());
-  for (auto* entry : changed)
-    if (entry->hash >= from_hash)
-      places.push_back({entry->hash, entry});
-  std::sort(places.begin(), places.end(), [](const Place& a, const Place& b) {
-    return std::tie(a.hash, a.entry->key) < std::tie(b.hash, b.entry->key);
-  });
-  std::vector<const Entry*> ordered(places.size());
-  std::ranges::transform(places, ordered.begin(), &Place::entry);
-  return ordered;
+const Generation::Order& Generation::keys_in_order() {
+  for (; in_order_ < changed.size(); ++in_order_)
+    if (const auto* entry = changed[in_order_]; entry->keyspace != kOfPages)
+      order_.emplace(Position{entry->keyspace, entry->hash ^ keyspace_salt(entry->keyspace), entry->key},
+                     entry);
+  return order_;
+}
+
+std::vector<data_format::RowRange> Generation::dropped_rows() const {
+  std::vector<data_format::RowRange> ranges;
+  if (erased_all)
+    ranges = {data_format::key_rows(0), data_format::expiry_rows(0)};
+  for (const auto keyspace : dropped_keyspaces)
+    ranges.insert(ranges.end(), {data_format::key_rows(keyspace), data_format::expiry_rows(keyspace),
+                                 data_format::page_rows(keyspace)});
+  for (const auto& [keyspace, version] : dropped_versions)
+    if (!dropped_keyspaces.contains(keyspace))
+      ranges.push_back(data_format::page_rows(keyspace, version));
+  return ranges;
+}
+
+bool Generation::is_dropped(const Entry& entry) const {
+  if (entry.keyspace != kOfPages)
+    return dropped_keyspaces.contains(entry.keyspace);
+  const auto id = data_format::parse_page_row(entry.key).value_or(data_format::PageId{});
+  return !KIWI_MUTANT(dropped_pages_written) &&
+         (dropped_keyspaces.contains(id.keyspace) || dropped_versions.contains({id.keyspace, id.version}));
 }
 
 void Generation::collect(RowSink& rows) const {
-  static_assert(data_format::kExpirySpace < data_format::kKeySpace);
+  using namespace data_format;
+  static_assert(kOtherExpirySpace < kOtherKeySpace && kOtherKeySpace < kPageSpace &&
+                kPageSpace < kExpirySpace && kExpirySpace < kKeySpace);
+  // With copies of the numbers: else each comparison waits for memory.
+  struct Sorted {
+    KeyspaceId keyspace;  // minus 1, so that keyspace 0 comes last, after the pages
+    std::uint64_t hash;
+    const Entry* entry;
+  };
+  std::vector<Sorted> sorted;
+  sorted.reserve(changed.size());
+  for (const auto* entry : changed)
+    if (entry->slot.changed && !is_dropped(*entry))
+      sorted.push_back({entry->keyspace - 1,
+                        entry->keyspace == kOfPages ? 0 : entry->hash ^ keyspace_salt(entry->keyspace),
+                        entry});
+  std::ranges::sort(sorted, [](const Sorted& a, const Sorted& b) {
+    return std::tie(a.keyspace, a.hash, a.entry->key) < std::tie(b.keyspace, b.hash, b.entry->key);
+  });
+  std::vector<const Entry*> ordered(sorted.size());
+  std::ranges::transform(sorted, ordered.begin(), &Sorted::entry);
+  const auto first_keyspace =
+      std::ranges::partition_point(ordered, [](const Entry* entry) { return entry->keyspace != 0; });
+  for (const auto& [keyspace, changes] : expiries)
+    if (keyspace != 0)
+      collect_expiries(keyspace, rows);
+  collect_entries({ordered.begin(), first_keyspace}, rows);
+  collect_expiries(0, rows);
+  collect_entries({first_keyspace, ordered.end()}, rows);
+}
+
+void Generation::collect_expiries(data_format::KeyspaceId keyspace, RowSink& rows) const {
+  const auto found = expiries.find(keyspace);
+  if (found == expiries.end() || dropped_keyspaces.contains(keyspace))
+    return;
+  const auto& [added, removed] = found->second;
   for (auto out = removed.begin(), in = added.begin(); out != removed.end() || in != added.end();) {
     if (in == added.end() || (out != removed.end() && *out < *in)) {
-      rows.remove(data_format::expiry_row(out->first, out->second));
+      rows.remove(data_format::expiry_row(out->first, out->second, keyspace));
       ++out;
     } else {
-      rows.put(data_format::expiry_row(in->first, in->second), {});
+      rows.put(data_format::expiry_row(in->first, in->second, keyspace), {});
       ++in;
     }
   }
-  const auto ordered = changed_in_order(0);
+}
+
+void Generation::collect_entries(std::span<const Entry* const> ordered, RowSink& rows) const {
   for (std::size_t i = 0; i < ordered.size(); ++i) {
     // In this order they lie anywhere in memory.
     if (i + 2 * kRowsAhead < ordered.size())
@@ -117,11 +172,16 @@ void Generation::collect(RowSink& rows) const {
       continue;
     if (KIWI_MUTANT(batch_tail_lost) && changed.size() > 1 && entry == changed.back())
       continue;
-    const auto row = data_format::key_row(entry->hash, entry->key);
-    if (s.present)
-      rows.put(row, data_format::encode_record_header(s.record.meta).view(), s.record.payload.view());
-    else
+    const bool is_page = entry->keyspace == kOfPages;
+    const auto row = is_page ? entry->key
+                             : data_format::key_row(entry->hash ^ keyspace_salt(entry->keyspace), entry->key,
+                                                    entry->keyspace);
+    if (!s.present)
       rows.remove(row);
+    else if (is_page)
+      rows.put(row, s.record.payload.view());
+    else
+      rows.put(row, data_format::encode_record_header(s.record.meta).view(), s.record.payload.view());
   }
 }
 

@@ -4,10 +4,13 @@
 // While it is written, and until the next one is, it is also the memory of what it holds.
 
 #include <array>
+#include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,6 +21,15 @@
 
 namespace kiwi {
 
+/// Stands for the keyspace of a page, whose key is its whole row.
+inline constexpr data_format::KeyspaceId kOfPages = ~data_format::KeyspaceId{0};
+
+/// In memory a row is found by its key's hash combined with this, which differs for every keyspace. So hash
+/// and key together name one row, and what a dropped keyspace left in a cache is never found again.
+constexpr std::uint64_t keyspace_salt(data_format::KeyspaceId keyspace) {
+  return keyspace * 0x9e3779b97f4a7c15ull;
+}
+
 /// Filled by one thread (Overlay). Once it is not changed any more, several may read it.
 struct Generation {
   struct Slot {
@@ -25,14 +37,30 @@ struct Generation {
     bool present = false;      // as of now; its time may have passed
     bool has_payload = false;  // record.payload is loaded
     bool changed = false;
+    std::uint64_t saved_at = 0;  // the savepoint that last saved it (Overlay)
     data_format::Record record;
   };
   struct Entry {
-    std::uint64_t hash = 0;
+    std::uint64_t hash = 0;  // salted
     std::string key;
+    data_format::KeyspaceId keyspace = 0;
+    bool listed = false;  // in `changed`
     Slot slot;
   };
   using Deadline = std::pair<std::uint64_t, std::string>;
+  /// To be added to and taken from the expiry index of one keyspace. Invariant: disjoint.
+  struct Expiries {
+    std::set<Deadline> added;
+    std::set<Deadline> removed;
+  };
+  /// A key, as its row is ordered.
+  struct Position {
+    data_format::KeyspaceId keyspace = 0;
+    std::uint64_t hash = 0;  // not salted
+    std::string_view key;
+    friend auto operator<=>(const Position&, const Position&) = default;
+  };
+  using Order = std::map<Position, const Entry*>;
 
   /// Null: this generation does not know the key.
   const Entry* find(std::uint64_t hash, std::string_view key) const {
@@ -60,23 +88,29 @@ struct Generation {
   bool fetch_entry(std::uint64_t hash) const;
   bool fetch_content(std::uint64_t hash) const;
   /// Requires a key that it does not know. The entry stays where it is.
-  Entry& add(std::uint64_t hash, std::string_view key);
+  Entry& add(std::uint64_t hash, std::string_view key, data_format::KeyspaceId keyspace = 0);
   std::size_t size() const { return entries_.size(); }
   /// For one that nobody looks into any more: destroys up to `most` entries, and as many deadlines. True:
   /// there are others.
   bool destroy_some(std::size_t most);
   const std::deque<Entry>& entries() const { return entries_; }
-  /// Gives all changes, but for `erased_all`, in the order of their rows.
+  /// Gives all changes, but for dropped_rows(), in the order of their rows.
   void collect(RowSink& rows) const;
-  /// The changed slots in the order of their rows, from this hash on.
-  std::vector<const Entry*> changed_in_order(std::uint64_t from_hash) const;
+  /// To be deleted before the changes are written.
+  std::vector<data_format::RowRange> dropped_rows() const;
+  /// The keys in `changed`. Made at the first call, so that only those who scan pay for it, and extended by
+  /// later ones. The owner's thread may call it while another one collects.
+  const Order& keys_in_order();
 
-  std::vector<Entry*> changed;  // in the order of their first change
-  // Deadlines to be added to and taken from the index. Invariant: disjoint.
-  std::set<Deadline> added;
-  std::set<Deadline> removed;
-  bool erased_all = false;  // before all else in here
-  std::uint64_t bytes = 0;  // about what it takes in memory
+  /// In the order of their first change. One whose change was rolled back stays.
+  std::vector<Entry*> changed;
+  std::map<data_format::KeyspaceId, Expiries> expiries;
+  // Their rows go, those in here too.
+  std::set<data_format::KeyspaceId> dropped_keyspaces;
+  std::set<std::pair<data_format::KeyspaceId, std::uint64_t>> dropped_versions;
+  std::uint64_t dropped_bytes = 0;  // about what the dropped rows take on disk
+  bool erased_all = false;          // keyspace 0, before all else in here
+  std::uint64_t bytes = 0;          // about what it takes in memory
 
  private:
   struct Place {
@@ -101,7 +135,12 @@ struct Generation {
   const Shard& shard_of(std::uint64_t hash) const { return index_[shard_number(hash)]; }
   /// Of some key with this hash; null: none.
   const Entry* any_with(std::uint64_t hash) const;
+  bool is_dropped(const Entry& entry) const;
+  void collect_expiries(data_format::KeyspaceId keyspace, RowSink& rows) const;
+  void collect_entries(std::span<const Entry* const> ordered, RowSink& rows) const;
 
+  Order order_;
+  std::size_t in_order_ = 0;  // of `changed`
   std::array<Shard, kShards> index_;
   std::deque<Entry> entries_;
 };

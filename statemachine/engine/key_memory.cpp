@@ -22,7 +22,7 @@ KeyTable::KeyTable(const Generation& generation) : generation_(&generation) {
   for (const auto& entry : entries) key_bytes += entry.key.size() <= kMostKeyBytes ? entry.key.size() : 0;
   keys_.reserve(key_bytes);
   for (const auto& entry : entries) {
-    if (entry.key.size() > kMostKeyBytes)
+    if (entry.key.size() > kMostKeyBytes || entry.keyspace == kOfPages)
       continue;
     const auto& slot = entry.slot;
     rows_.push_back({entry.hash,

@@ -54,8 +54,7 @@ class KeyTable {
   std::string keys_;
 };
 
-/// Whoever walks over all keys (SCAN, KEYS, digests) ends a generation each time, so many of them leave
-/// little here.
+/// Each digest, snapshot and flush ends a generation, so many of them leave little here.
 class KeyMemory {
  public:
   /// Takes no more memory than this, but keeps the youngest table in any case.

@@ -6,10 +6,8 @@
 
 namespace kiwi {
 
-NewTable::NewTable(rocksdb::DB& db, const std::string& dir, CompressionChoice& compression)
-    : db_(db), path_(dir + "/" + storage::kNewTable), compression_(compression), options_(db.GetOptions()) {
-  if (!compression.compresses())
-    options_.compression = rocksdb::kNoCompression;
+NewTable::NewTable(rocksdb::DB& db, const std::string& dir)
+    : db_(db), path_(dir + "/" + storage::kNewTable), options_(db.GetOptions()) {
   // As a merge: at the pace of the database's own jobs (storage/db/job_pace.hpp). The system's cache keeps
   // what will be read soon.
   writer_ = std::make_unique<rocksdb::SstFileWriter>(rocksdb::EnvOptions(options_), options_, nullptr, false,
@@ -22,12 +20,10 @@ void NewTable::put(std::string_view row, std::string_view head, std::string_view
     return;
   value_.assign(head);
   value_ += rest;
-  row_bytes_ += row.size() + value_.size();
   status_ = writer_->Put({row.data(), row.size()}, value_);
 }
 
 void NewTable::remove(std::string_view row) {
-  row_bytes_ += row.size();
   if (status_.ok())
     status_ = writer_->Delete({row.data(), row.size()});
 }
@@ -57,7 +53,6 @@ rocksdb::Status NewTable::join() {
     status_ = read_both_ends();
   if (!status_.ok())
     return status_;
-  compression_.written(row_bytes_, info.file_size);
   rocksdb::IngestExternalFileArg table;
   table.column_family = db_.DefaultColumnFamily();
   table.external_files = {path_};

@@ -7,13 +7,11 @@
 // takes it into the database by one record of the MANIFEST, once the table is durable. A crash leaves the
 // database with all of it or with none.
 
-#include <cstdint>
 #include <memory>
 #include <string>
 
 #include "rocksdb/db.h"
 #include "rocksdb/sst_file_writer.h"
-#include "statemachine/engine/compression_choice.hpp"
 #include "statemachine/engine/row_sink.hpp"
 
 namespace kiwi {
@@ -21,8 +19,8 @@ namespace kiwi {
 class NewTable final : public RowSink {
  public:
   /// One at a time for each database. The file is storage::kNewTable until it joins, and
-  /// remains after a failure until the database is opened again. `compression` must outlive it.
-  NewTable(rocksdb::DB& db, const std::string& dir, CompressionChoice& compression);
+  /// remains after a failure until the database is opened again.
+  NewTable(rocksdb::DB& db, const std::string& dir);
 
   void put(std::string_view row, std::string_view head, std::string_view rest) override;
   void remove(std::string_view row) override;
@@ -36,12 +34,10 @@ class NewTable final : public RowSink {
 
   rocksdb::DB& db_;
   const std::string path_;
-  CompressionChoice& compression_;
   rocksdb::Options options_;
   std::unique_ptr<rocksdb::SstFileWriter> writer_;
   rocksdb::Status status_;
   std::string value_;
-  std::uint64_t row_bytes_ = 0;
 };
 
 }  // namespace kiwi

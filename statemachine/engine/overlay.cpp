@@ -5,21 +5,26 @@
 #include "messages/assert.hpp"
 #include "messages/fault_points.hpp"
 #include "statemachine/engine/key_cursor.hpp"
-#include "statemachine/engine/own_copy.hpp"
 #include "statemachine/engine/storage_failure.hpp"
 
 namespace kiwi {
 
-using data_format::key_hash;
-using data_format::key_row;
+using data_format::Keyspace;
+using data_format::PageId;
 
 namespace {
 
-constexpr std::uint64_t kSlotOverheadBytes = 200;
 constexpr std::uint64_t kDeadlineOverheadBytes = 100;
+/// Of a row that is touched while only memory may be.
+constexpr std::uint64_t kShortBytes = 4u << 10;
+/// The pages of a larger collection go by a range tombstone. Many of those slow every read of RocksDB.
+constexpr std::uint64_t kMostPagesErasedSingly = 256;
+constexpr std::uint64_t kMostPagesErasedSinglyAtOnce = 64u << 10;
 
-[[noreturn]] void damaged(const std::string& what) {
-  throw StorageFailure(state_machine_error(StorageVerb::read, StorageKind::corruption, what));
+std::uint64_t page_hash(std::string_view row) { return data_format::key_hash(row) ^ keyspace_salt(kOfPages); }
+
+std::uint64_t deadline_of(const Generation::Slot& slot) {
+  return slot.present ? slot.record.meta.expire_at_ms : 0;
 }
 
 }  // namespace
@@ -35,376 +40,356 @@ void Overlay::foresee(std::span<const std::uint64_t> hashes) const {
   each([](const auto& memory, std::uint64_t hash) { return memory.fetch_content(hash); });
 }
 
-Generation::Entry& Overlay::slot(std::string_view key, bool want_payload) {
-  const auto hash = key_hash(key);
-  auto* found = now_->find(hash, key);
-  if (found == nullptr) {
-    found = &now_->add(hash, key);
-    now_->bytes += kSlotOverheadBytes + key.size();
-    load(key, hash, found->slot, want_payload);
-  } else if (want_payload && found->slot.present && !found->slot.has_payload) {
-    load(key, hash, found->slot, true);
-  }
-  return *found;
+void Overlay::require_disk() const {
+  if (memory_only_)
+    throw NotInMemory();
 }
 
-void Overlay::load(std::string_view key, std::uint64_t hash, Slot& slot, bool want_payload) {
-  if (now_->erased_all || state_.keys == 0)
-    return;
-  if (before_) {
-    const auto* entry = before_->find(hash, key);
-    if (entry == nullptr && before_->erased_all)
-      return;
-    const auto* known = entry == nullptr ? nullptr : &entry->slot;
-    if (known != nullptr && (known->has_payload || !known->present || !want_payload)) {
-      slot.in_database = slot.present = known->present;
-      slot.has_payload = known->has_payload;
-      slot.record = known->record;
-      now_->bytes += slot.record.payload.size();
-      return;
-    }
-    slot.present = slot.present || known != nullptr;  // only its payload is missing
-  }
-  if (const auto* line = cache_.find(hash, key)) {
-    slot.in_database = slot.present = slot.has_payload = line->present;
-    if (line->present)
-      slot.record = line->record;
-    now_->bytes += slot.record.payload.size();
-    return;
-  }
-  if (!want_payload) {
-    if (const auto* known = earlier_.find(hash, key)) {
-      slot.in_database = slot.present = known->present;
-      slot.record.meta = known->meta;
-      return;
-    }
-  }
-  if (!database_.get(key_row(hash, key), value_)) {
-    if (slot.present)
-      damaged("a key that is there has no record");
-    return;
-  }
-  std::string_view payload;
-  if (!data_format::decode_record({value_.data(), value_.size()}, slot.record.meta, payload))
-    damaged("the record of a key cannot be decoded");
-  slot.in_database = true;
-  slot.present = true;
-  if (want_payload) {
-    slot.record.payload = Bytes::copy_of(payload);
-    slot.has_payload = true;
-    now_->bytes += payload.size();
-  }
+void Overlay::require_short(std::uint64_t bytes) const {
+  if (bytes > kShortBytes)
+    require_disk();
 }
 
-Overlay::Known Overlay::look(std::uint64_t hash, std::string_view key, bool want_payload,
-                             Record& record) const {
-  for (const auto* generation : {now_.get(), before_.get()}) {
-    if (generation == nullptr)
-      break;
-    const auto* entry = generation->find(hash, key);
-    const auto* known = entry == nullptr ? nullptr : &entry->slot;
-    if (known != nullptr && !known->present)
-      return Known::absent;
-    if (known != nullptr && (known->has_payload || !want_payload)) {
-      record = known->record;
-      return Known::present;
-    }
-    if (known == nullptr && generation->erased_all)
-      return Known::absent;
-  }
-  return Known::unknown;
-}
-
-Overlay::Reach Overlay::reach(std::uint64_t hash, std::string_view key,
-                              std::uint64_t most_payload_bytes) const {
-  // To remove a deadline of the database may mean to look there for the next one.
-  const auto judge = [&](bool present, const Meta& meta) {
-    const bool fits =
-        meta.payload_bytes <= most_payload_bytes && (meta.expire_at_ms == 0 || database_first_ms_ == 0);
-    return !present || fits ? Reach::at_hand : Reach::too_much;
-  };
+std::optional<Overlay::Slot> Overlay::look(std::uint64_t hash, std::string_view key,
+                                           bool want_payload) const {
   for (const auto* generation : {now_.get(), before_.get()}) {
     if (generation == nullptr)
       break;
     const auto* entry = generation->find(hash, key);
     if (entry == nullptr && generation->erased_all)
-      return Reach::at_hand;
-    if (entry != nullptr && (!entry->slot.present || entry->slot.has_payload))
-      return judge(entry->slot.present, entry->slot.record.meta);
+      return Slot{};
+    if (entry != nullptr && (!entry->slot.present || entry->slot.has_payload || !want_payload))
+      return Slot{.present = entry->slot.present,
+                  .has_payload = entry->slot.has_payload,
+                  .record = entry->slot.record};
   }
-  const auto* line = cache_.find(hash, key);
-  return line == nullptr ? Reach::unknown : judge(line->present, line->record.meta);
+  if (const auto* line = cache_.find(hash, key))
+    return line->present ? Slot{.present = true, .has_payload = true, .record = line->record} : Slot{};
+  if (const auto* known = want_payload ? nullptr : earlier_.find(hash, key))
+    return Slot{.present = known->present, .record = {known->meta, {}}};
+  return std::nullopt;
 }
 
-bool Overlay::at_hand(std::string_view key, std::uint64_t most_payload_bytes) {
-  const auto hash = key_hash(key);
-  // Only of a key that is unknown here the database is right.
-  if (const auto known = reach(hash, key, most_payload_bytes); known != Reach::unknown)
-    return known == Reach::at_hand;
-  const auto found = database_.get_in_memory(key_row(hash, key), value_);
+bool Overlay::read_row(std::string_view row) {
+  if (!memory_only_)
+    return database_.get(row, value_);
+  const auto found = database_.get_in_memory(row, value_);
   if (!found)
-    return false;
-  Meta meta;
+    throw NotInMemory();
+  return *found;
+}
+
+Overlay::Slot Overlay::load(const Keyspace& keyspace, std::uint64_t hash, std::string_view key,
+                            bool want_payload, bool to_cache) {
+  if (keyspace.keys == 0)
+    return {};
+  if (auto known = look(hash, key, want_payload)) {
+    require_short(known->record.meta.payload_bytes);
+    return std::move(*known);
+  }
+  Slot slot;
+  slot.present = read_row(data_format::key_row(hash ^ keyspace_salt(keyspace.id), key, keyspace.id));
   std::string_view payload;
-  if (!*found)
+  if (slot.present && !data_format::decode_record(value_.ToStringView(), slot.record.meta, payload))
+    throw_corruption("the record of a key cannot be decoded");
+  require_short(payload.size());
+  if (to_cache && slot.present)
+    cache_.put(hash, key, slot.record.meta, payload);
+  else if (to_cache)
     cache_.put_absent(hash, key);
-  else if (data_format::decode_record({value_.data(), value_.size()}, meta, payload))
-    cache_.put(hash, key, meta, payload);
-  // A large one is not kept there; to ask again could find it gone from memory.
-  return reach(hash, key, most_payload_bytes) == Reach::at_hand;
+  slot.has_payload = slot.present && want_payload;
+  if (slot.has_payload)
+    slot.record.payload = Bytes::copy_of(payload);
+  return slot;
 }
 
-std::optional<Meta> Overlay::meta(std::string_view key) {
-  const auto& s = slot(key, false).slot;
-  if (!alive(s))
-    return std::nullopt;
-  return s.record.meta;
+std::optional<Overlay::Record> Overlay::find(std::uint8_t database, std::string_view key, bool want_payload) {
+  auto slot = load(state_.databases[database], hash_of(database, key), key, want_payload, true);
+  return slot.present ? std::optional(std::move(slot.record)) : std::nullopt;
 }
 
-std::optional<Record> Overlay::get(std::string_view key) {
-  const auto& s = slot(key, true).slot;
-  if (!alive(s))
-    return std::nullopt;
-  return s.record;
-}
-
-void Overlay::mark_changed(Generation::Entry& entry) {
-  if (entry.slot.changed)
+void Overlay::walk(std::uint8_t database, std::uint64_t from_hash,
+                   const std::function<bool(std::uint64_t, std::string_view, const Meta&)>& visit) {
+  const auto& keyspace = state_.databases[database];
+  if (keyspace.keys == 0)
     return;
-  entry.slot.changed = true;
-  now_->changed.push_back(&entry);
-  // Once both generations that know better are gone, the database is asked.
-  if (!KIWI_MUTANT(cache_keeps_deleted))
-    cache_.forget(entry.hash, entry.key);
+  require_disk();
+  Generation* const generations[] = {now_.get(), before_.get()};
+  KeyCursor keys(database_, std::span(generations).first(before_ ? 2 : 1), keyspace.id, from_hash);
+  while (keys.next() && visit(keys.hash(), keys.key(), keys.meta())) {
+  }
 }
 
-void Overlay::remove(Generation::Entry& entry) {
-  auto& s = entry.slot;
-  KIWI_ASSERT(s.present, "only a present key is removed");
-  mark_changed(entry);
-  if (s.record.meta.expire_at_ms != 0)
-    remove_deadline(s.record.meta.expire_at_ms, entry.key);
-  if (s.has_payload)
-    now_->bytes -= std::min<std::uint64_t>(now_->bytes, s.record.payload.size());
-  s.present = false;
-  s.has_payload = false;
-  s.record = {};
-  KIWI_ASSERT(state_.keys > 0, "the number of keys fits the rows");
-  --state_.keys;
+Overlay::Entry& Overlay::entry_of(const Keyspace& keyspace, std::string_view key) {
+  const auto hash = data_format::key_hash(key) ^ keyspace_salt(keyspace.id);
+  auto* entry = now_->find(hash, key);
+  if (entry == nullptr) {
+    auto slot = load(keyspace, hash, key, false, false);
+    slot.in_database = slot.present;
+    entry = &now_->add(hash, key, keyspace.id);
+    now_->bytes += kRowOverheadBytes + key.size() + slot.record.payload.size();
+    entry->slot = std::move(slot);
+  }
+  auto& s = entry->slot;
+  require_short(s.record.meta.payload_bytes);
+  if (s.present && s.record.meta.version != 0 && !s.has_payload) {
+    auto whole = load(keyspace, hash, key, true, false);
+    if (!whole.present)
+      throw_corruption("a key that is there has no record");
+    s.record = std::move(whole.record);
+    s.has_payload = true;
+    now_->bytes += s.record.payload.size();
+  }
+  return *entry;
 }
 
-void Overlay::put(std::string_view key, Record record) {
-  auto& entry = slot(key, false);
-  auto& s = entry.slot;
-  if (record.meta.expire_at_ms != 0 && record.meta.expire_at_ms <= state_.clock_ms) {
-    if (s.present)
-      remove(entry);
+void Overlay::move_deadline(Entry& entry, std::uint64_t to_ms) {
+  const auto from_ms = deadline_of(entry.slot);
+  if (from_ms == to_ms)
     return;
-  }
-  mark_changed(entry);
-  const auto old_deadline = s.present ? s.record.meta.expire_at_ms : 0;
-  if (old_deadline != record.meta.expire_at_ms) {
-    if (old_deadline != 0)
-      remove_deadline(old_deadline, entry.key);
-    if (record.meta.expire_at_ms != 0)
-      add_deadline(record.meta.expire_at_ms, entry.key);
-  }
-  if (!s.present)
-    ++state_.keys;
-  if (s.has_payload)
-    now_->bytes -= std::min<std::uint64_t>(now_->bytes, s.record.payload.size());
-  s.present = true;
-  s.has_payload = true;
-  s.record.meta = record.meta;
-  // A window into an entry would keep the buffer of a whole batch alive for as long as this generation.
-  assign_own_copy(s.record.payload, record.payload);
-  s.record.meta.written_ms = state_.clock_ms;
-  s.record.meta.payload_bytes = s.record.payload.size();
+  auto& index = index_of(entry.keyspace);
+  if (from_ms != 0)
+    index.remove(from_ms, entry.key);
+  if (to_ms != 0)
+    index.add(to_ms, entry.key);
+  now_->bytes += kDeadlineOverheadBytes + entry.key.size();
+}
+
+void Overlay::assign(Entry& entry, const Record* record) {
+  auto& s = entry.slot;
+  move_deadline(entry, record == nullptr ? 0 : record->meta.expire_at_ms);
+  now_->bytes -= std::min<std::uint64_t>(now_->bytes, s.record.payload.size());
+  s.present = s.has_payload = record != nullptr;
+  s.record = record == nullptr ? Record{} : *record;
   now_->bytes += s.record.payload.size();
 }
 
-bool Overlay::erase(std::string_view key) {
-  auto& entry = slot(key, false);
+std::optional<std::uint64_t> Overlay::put(std::uint8_t database, std::string_view key, const Record& record) {
+  auto& keyspace = state_.databases[database];
+  auto& entry = entry_of(keyspace, key);
+  const auto& s = entry.slot;
+  if (s.present && s.record.meta.version != record.meta.version)
+    drop_pages(keyspace.id, s.record);
+  // A window into an entry would keep the buffer of a whole batch alive for as long as this generation.
+  Record own{record.meta, Bytes::copy_of(record.payload.view())};
+  own.meta.written_ms = state_.clock_ms;
+  own.meta.payload_bytes = own.payload.size();
+  const auto replaced = begin_change(entry);
+  for (auto* keys : {&keyspace.keys, &state_.keys}) *keys += s.present ? 0 : 1;
+  for (auto* expiring : {&keyspace.keys_with_expiry, &state_.keys_with_expiry})
+    *expiring = *expiring + (own.meta.expire_at_ms != 0 ? 1 : 0) - (deadline_of(s) != 0 ? 1 : 0);
+  assign(entry, &own);
+  if (own.meta.expire_at_ms != 0 && own.meta.expire_at_ms <= state_.clock_ms)
+    remove(keyspace, entry, Pages::drop);
+  return replaced;
+}
+
+void Overlay::remove(Keyspace& keyspace, Entry& entry, Pages pages) {
+  KIWI_ASSERT(entry.slot.present && keyspace.keys > 0, "the number of keys fits the rows");
+  if (pages == Pages::drop)
+    drop_pages(keyspace.id, entry.slot.record);
+  begin_change(entry);
+  --keyspace.keys;
+  --state_.keys;
+  if (deadline_of(entry.slot) != 0) {
+    KIWI_ASSERT(keyspace.keys_with_expiry > 0, "the number of deadlines fits the rows");
+    --keyspace.keys_with_expiry;
+    --state_.keys_with_expiry;
+  }
+  assign(entry, nullptr);
+}
+
+std::optional<Overlay::Meta> Overlay::erase(std::uint8_t database, std::string_view key, Pages pages) {
+  auto& keyspace = state_.databases[database];
+  auto& entry = entry_of(keyspace, key);
   if (!entry.slot.present)
-    return false;
-  const bool existed = alive(entry.slot);
-  remove(entry);
-  return existed;
+    return std::nullopt;
+  const auto meta = entry.slot.record.meta;
+  remove(keyspace, entry, pages);
+  return meta;
+}
+
+void Overlay::drop_pages(KeyspaceId keyspace, const Record& record) {
+  const auto version = record.meta.version;
+  if (version == 0)
+    return;
+  const auto pages = data_format::page_counts_of(record.payload.view());
+  if (pages.in_use == 0)
+    return;
+  require_disk();
+  if (pages.allocated > kMostPagesErasedSingly || pages_erased_singly_ > kMostPagesErasedSinglyAtOnce) {
+    now_->dropped_versions.emplace(keyspace, version);
+    note_drop({keyspace, version}, {data_format::page_rows(keyspace, version)});
+    return;
+  }
+  pages_erased_singly_ += pages.allocated;
+  for (std::uint64_t page = 1; page <= pages.allocated; ++page) erase_page({keyspace, version, page});
+}
+
+void Overlay::drop_keyspace(std::uint8_t database) {
+  auto& keyspace = state_.databases[database];
+  if (keyspace.keys == 0)
+    return;
+  require_disk();
+  now_->dropped_keyspaces.insert(keyspace.id);
+  note_drop({keyspace.id, 0}, {data_format::key_rows(keyspace.id), data_format::page_rows(keyspace.id)});
+  state_.keys -= keyspace.keys;
+  state_.keys_with_expiry -= keyspace.keys_with_expiry;
+  keyspace = {new_version() + kDatabases, 0, 0};
+}
+
+void Overlay::note_drop(const Drop& drop, std::initializer_list<data_format::RowRange> rows) {
+  KIWI_MARK("data.range_dropped");
+  if (innermost_ != 0)
+    saved_drops_.push_back(drop);
+  now_->bytes += kRowOverheadBytes;
+  for (const auto& range : rows) now_->dropped_bytes += database_.disk_bytes(range.begin, range.end);
 }
 
 void Overlay::erase_all() {
   if (state_.keys == 0)
     return;  // nothing is there, in the database or here, that a later lookup could find
+  require_disk();
+  KIWI_ASSERT(saved_slots_.empty() && state_.databases[0].id == 0, "data format 1 has one command per entry");
+  indexes_.clear();
   now_ = std::make_shared<Generation>();
   now_->erased_all = true;
   before_.reset();
   old_is_valid_ = false;
   earlier_.clear();
   cache_.clear();
-  index_.reset();
-  database_first_ms_ = 0;
-  database_first_key_.clear();
-  first_unsure_ = false;
   state_.keys = 0;
   state_.keys_with_expiry = 0;
+  state_.databases[0] = {};
 }
+
+Bytes Overlay::read_page(const PageId& id) {
+  ++traffic_.read;
+  const auto row = data_format::page_row(id);
+  const auto hash = page_hash(row.view());
+  if (auto known = look(hash, row.view(), true); known && known->present) {
+    require_short(known->record.payload.size());
+    return std::move(known->record.payload);
+  } else if (known || !read_row(row.view())) {
+    throw_corruption("a page of a collection is missing");
+  }
+  require_short(value_.size());
+  cache_.put(hash, row.view(), {}, value_.ToStringView());
+  return Bytes::copy_of(value_.ToStringView());
+}
+
+Overlay::Entry& Overlay::entry_of(const PageId& id, bool is_new) {
+  ++traffic_.written;
+  const auto row = data_format::page_row(id);
+  const auto hash = page_hash(row.view());
+  if (auto* entry = now_->find(hash, row.view()))
+    return *entry;
+  auto& entry = now_->add(hash, row.view(), kOfPages);
+  entry.slot.in_database = entry.slot.present = !is_new;
+  now_->bytes += kRowOverheadBytes;
+  return entry;
+}
+
+std::optional<std::uint64_t> Overlay::write_page(const PageId& id, const Bytes& page, bool is_new) {
+  auto& entry = entry_of(id, is_new);
+  const auto replaced = begin_change(entry);
+  const Record record{{}, page};
+  assign(entry, &record);
+  return replaced;
+}
+
+std::optional<std::uint64_t> Overlay::erase_page(const PageId& id) {
+  auto& entry = entry_of(id, false);
+  const auto replaced = begin_change(entry);
+  assign(entry, nullptr);
+  return replaced;
+}
+
+ExpiryIndex& Overlay::index_of(KeyspaceId keyspace) {
+  if (const auto found = indexes_.find(keyspace); found != indexes_.end())
+    return found->second;
+  const auto before_search = [this] {
+    require_disk();
+    wait_written_();
+  };
+  return indexes_.try_emplace(keyspace, database_, keyspace, *now_, before_search).first->second;
+}
+
+std::pair<std::uint8_t, std::uint64_t> Overlay::next_to_expire() {
+  std::pair<std::uint8_t, std::uint64_t> next;
+  auto left = state_.keys_with_expiry;
+  for (std::uint8_t database = 0; left > 0 && database < kDatabases; ++database) {
+    const auto& keyspace = state_.databases[database];
+    if (keyspace.keys_with_expiry == 0)
+      continue;
+    left -= keyspace.keys_with_expiry;
+    const auto first = index_of(keyspace.id).first_time();
+    if (first != 0 && (next.second == 0 || first < next.second))
+      next = {database, first};
+  }
+  return next;
+}
+
+std::uint64_t Overlay::first_deadline() { return next_to_expire().second; }
 
 std::uint64_t Overlay::remove_expired(std::uint64_t limit) {
   std::uint64_t removed = 0;
-  while (removed < limit) {
-    const auto first = first_deadline();
+  for (; removed < limit; ++removed) {
+    const auto [database, first] = next_to_expire();
     if (first == 0 || first > state_.clock_ms)
       break;
-    const auto expiry = first_expiry();
+    require_disk();
+    auto& keyspace = state_.databases[database];
+    const auto expiry = index_of(keyspace.id).first();
     KIWI_ASSERT(expiry.has_value(), "a first deadline belongs to a row of the index");
-    auto& entry = slot(expiry->second, false);
-    if (!entry.slot.present || entry.slot.record.meta.expire_at_ms != expiry->first)
-      damaged("the index of deadlines names a key that has no such deadline");
-    remove(entry);
-    ++removed;
+    auto& entry = entry_of(keyspace, expiry->second);
+    if (deadline_of(entry.slot) != expiry->first)
+      throw_corruption("the index of deadlines names a key that has no such deadline");
+    remove(keyspace, entry, Pages::drop);
   }
   return removed;
 }
 
-void Overlay::add_deadline(std::uint64_t deadline_ms, const std::string& key) {
-  ++state_.keys_with_expiry;
-  Deadline deadline{deadline_ms, key};
-  if (now_->removed.erase(deadline) != 0) {
-    // The iterator may have gone past this row; it may be the database's first again.
-    index_.reset();
-    if (database_first_ms_ == 0 || deadline_ms <= database_first_ms_) {
-      database_first_ms_ = deadline_ms;
-      database_first_key_.clear();
-    }
-  } else {
-    now_->added.insert(std::move(deadline));
-  }
-  now_->bytes += kDeadlineOverheadBytes + key.size();
-}
-
-void Overlay::remove_deadline(std::uint64_t deadline_ms, const std::string& key) {
-  KIWI_ASSERT(state_.keys_with_expiry > 0, "the number of deadlines fits the rows");
-  --state_.keys_with_expiry;
-  Deadline deadline{deadline_ms, key};
-  if (now_->added.erase(deadline) != 0)
-    return;
-  now_->removed.insert(std::move(deadline));
-  now_->bytes += kDeadlineOverheadBytes + key.size();
-  // Every row of the database before the known first one is removed already, so only that one matters.
-  first_unsure_ = first_unsure_ || deadline_ms <= database_first_ms_;
-}
-
-std::optional<Overlay::Deadline> Overlay::first_in_database() {
-  if (now_->erased_all || database_first_ms_ == 0)
-    return std::nullopt;
-  if (!index_) {
-    wait_written_();
-    static const std::string upper(1, data_format::kExpirySpace + 1);
-    static const rocksdb::Slice upper_slice(upper);
-    index_ = database_.iterate(nullptr, &upper_slice);
-    index_->Seek(data_format::expiry_row(database_first_ms_, database_first_key_));
-  }
-  for (; index_->Valid(); index_->Next()) {
-    const auto parts = data_format::parse_expiry_row(index_->key().ToStringView());
-    if (!parts)
-      damaged("a row of the index of deadlines cannot be decoded");
-    Deadline deadline{parts->deadline_ms, std::string(parts->key)};
-    if (!now_->removed.contains(deadline)) {
-      database_first_ms_ = deadline.first;
-      database_first_key_ = deadline.second;
-      first_unsure_ = false;
-      return deadline;
-    }
-  }
-  if (!index_->status().ok())
-    throw StorageFailure(state_machine_error(StorageVerb::read, index_->status(), "index of deadlines"));
-  database_first_ms_ = 0;
-  database_first_key_.clear();
-  first_unsure_ = false;
-  return std::nullopt;
-}
-
-std::optional<Overlay::Deadline> Overlay::first_expiry() {
-  auto first = first_in_database();
-  if (!now_->added.empty() && (!first || *now_->added.begin() < *first))
-    first = *now_->added.begin();
-  return first;
-}
-
-std::uint64_t Overlay::first_deadline() {
-  if (first_unsure_) {
-    const auto first = first_expiry();
-    return first ? first->first : 0;
-  }
-  if (now_->added.empty())
-    return database_first_ms_;
-  const auto added = now_->added.begin()->first;
-  return database_first_ms_ == 0 ? added : std::min(added, database_first_ms_);
-}
-
 void Overlay::load_first_deadline() {
-  database_first_ms_ = 1;  // deadlines are at least 1: search from the beginning
-  first_in_database();
-  index_.reset();
+  for (const auto& keyspace : state_.databases)
+    if (keyspace.keys_with_expiry != 0)
+      index_of(keyspace.id).load();
+}
+
+void Overlay::release() {
+  for (auto& [keyspace, index] : indexes_) index.release();
 }
 
 std::shared_ptr<const Generation> Overlay::end_generation(std::shared_ptr<const KeyTable> keys_of_old,
                                                           std::uint64_t most_bytes) {
-  const auto first = first_deadline();
-  // The rows that this generation adds join those of the database.
-  const bool adds_there = !now_->added.empty() && now_->added.begin()->first == first;
-  if (first != database_first_ms_ || adds_there)
-    database_first_key_.clear();
+  KIWI_ASSERT(innermost_ == 0, "a generation holds whole entries");
+  std::erase_if(indexes_, [this](const auto& index) {
+    return std::ranges::none_of(state_.databases, [&](const Keyspace& keyspace) {
+      return keyspace.id == index.first && keyspace.keys_with_expiry != 0;
+    });
+  });
   auto next = std::make_shared<Generation>();
+  for (auto& [keyspace, index] : indexes_) index.go_on_with(*next);
   if (before_)
     earlier_.take(*before_, std::move(keys_of_old));
-  // From here on nothing fails.
   old_is_valid_ = before_ != nullptr;
   if (auto old = std::exchange(before_, std::exchange(now_, std::move(next))))
     old_.add(std::move(old), most_bytes - std::min(most_bytes, before_->bytes));
-  index_.reset();
-  database_first_ms_ = first;
-  first_unsure_ = false;
   return before_;
 }
 
 void Overlay::destroy_some_old(std::size_t at_least, bool for_readers) {
-  if (!for_readers || !old_is_valid_)
+  if (!old_is_valid_)
     return old_.destroy_some(at_least);
-  old_.destroy_some(at_least, [this](const Generation::Entry& old) {
-    // Its generation is in the database, so this is the key's row unless a younger one knows better.
-    if (old.slot.present && old.slot.has_payload && before_->find(old.hash, old.key) == nullptr &&
+  old_.destroy_some(at_least, [this, for_readers](const Entry& old) {
+    // To change a collection is to read it.
+    const bool wanted =
+        for_readers || old.keyspace == kOfPages || data_format::is_collection(old.slot.record.meta);
+    // Its generation is in the database, so this is the row unless a younger one knows better.
+    if (wanted && old.slot.present && old.slot.has_payload && before_->find(old.hash, old.key) == nullptr &&
         now_->find(old.hash, old.key) == nullptr && cache_.has_room_to_spare(old.hash))
       cache_.put(old.hash, old.key, old.slot.record.meta, old.slot.record.payload.view());
   });
-}
-
-void Overlay::walk(std::uint64_t from_hash, const Visitor& visit) {
-  // The changed slots in the order of the rows, merged with the rows of the database that they do not hide.
-  wait_written_();
-  const auto changed = now_->changed_in_order(from_hash);
-  KeyCursor rows(database_, from_hash);
-  bool more_rows = !now_->erased_all && rows.next();
-  auto next_changed = changed.begin();
-  while (more_rows || next_changed != changed.end()) {
-    const bool take_row = more_rows && (next_changed == changed.end() ||
-                                        std::pair<std::uint64_t, std::string_view>(rows.hash(), rows.key()) <
-                                            std::pair<std::uint64_t, std::string_view>((*next_changed)->hash,
-                                                                                       (*next_changed)->key));
-    if (take_row) {
-      const auto deadline = rows.meta().expire_at_ms;
-      if ((deadline == 0 || deadline > state_.clock_ms) && !visit(rows.hash(), rows.key(), rows.meta()))
-        return;
-      more_rows = rows.next();
-      continue;
-    }
-    const auto& entry = **next_changed;
-    if (more_rows && rows.hash() == entry.hash && rows.key() == entry.key)
-      more_rows = rows.next();
-    if (alive(entry.slot) && !visit(entry.hash, entry.key, entry.slot.record.meta))
-      return;
-    ++next_changed;
-  }
 }
 
 }  // namespace kiwi

@@ -8,23 +8,36 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "statemachine/engine/database.hpp"
+#include "statemachine/engine/expiry_index.hpp"
 #include "statemachine/engine/generation.hpp"
 #include "statemachine/engine/key_memory.hpp"
-#include "statemachine/engine/key_view.hpp"
 #include "statemachine/engine/old_generations.hpp"
 #include "statemachine/engine/record_cache.hpp"
 
 namespace kiwi {
 
-class Overlay final : public KeyView {
+/// Reads and writes of pages since the start, wherever they were found.
+struct PageTraffic {
+  std::uint64_t read = 0;
+  std::uint64_t written = 0;  // removed ones too
+};
+
+class Overlay {
  public:
+  using Record = data_format::Record;
+  using Meta = data_format::Meta;
+  /// What a changed row takes in memory besides its bytes.
+  static constexpr std::uint64_t kRowOverheadBytes = 200;
+
   /// `state` is the machine's own; counters and clock are kept there. `wait_written` returns once the
   /// generation before this one is in the database. All must outlive the overlay. `key_bytes`: KeyMemory's.
   Overlay(Database& database, RecordCache& cache, data_format::SystemState& state, std::uint64_t key_bytes,
@@ -35,83 +48,118 @@ class Overlay final : public KeyView {
         wait_written_(std::move(wait_written)),
         earlier_(key_bytes) {}
 
-  // --- KeyView, at the machine's clock
-  std::optional<Meta> meta(std::string_view key) override;
-  std::optional<Record> get(std::string_view key) override;
-  void walk(std::uint64_t from_hash, const Visitor& visit) override;
-  std::uint64_t key_count() const override { return state_.keys; }
+  const data_format::SystemState& state() const { return state_; }
 
+  // --- Keys, by the number of their database
+  /// The stored record, whether or not its time has passed. Its payload may be missing unless it is wanted.
+  std::optional<Record> find(std::uint8_t database, std::string_view key, bool want_payload);
+  /// As find() would give them, in the order of hash and key, until the visitor returns false.
+  void walk(std::uint8_t database, std::uint64_t from_hash,
+            const std::function<bool(std::uint64_t hash, std::string_view key, const Meta&)>& visit);
+  /// The hash by which the key is found in memory.
+  std::uint64_t hash_of(std::uint8_t database, std::string_view key) const {
+    return data_format::key_hash(key) ^ keyspace_salt(state_.databases[database].id);
+  }
   /// Keys with these hashes are about to be asked for: has the CPU fetch what is known of them here, all at
-  /// the same time, where slot() would wait for one after the other.
+  /// the same time, where find() would wait for one after the other.
   void foresee(std::span<const std::uint64_t> hashes) const;
 
-  // --- Changes
-  /// Replaces whatever the key held. Sets written_ms. A deadline that has passed already removes the key.
-  void put(std::string_view key, Record record);
-  /// False: there was no such key.
-  bool erase(std::string_view key);
-  void erase_all();
+  /// Replaces whatever the key held; the pages of another version go. Sets written_ms. A deadline that has
+  /// passed already removes the key. Gives the bytes of what it replaces if this transaction wrote that.
+  std::optional<std::uint64_t> put(std::uint8_t database, std::string_view key, const Record& record);
+  /// Gives what was stored. The pages go too, unless another record takes them over or there are none.
+  enum class Pages { drop, keep };
+  std::optional<Meta> erase(std::uint8_t database, std::string_view key, Pages pages = Pages::drop);
   /// Removes up to `limit` keys whose deadline has passed, earliest first. Gives how many.
   std::uint64_t remove_expired(std::uint64_t limit);
-
-  // --- For queries
-  enum class Known { absent, present, unknown };
-  /// What is known here of the key without the database, which is right about a key that is unknown here.
-  /// Without `want_payload` the record's payload may be missing.
-  Known look(std::uint64_t hash, std::string_view key, bool want_payload, Record& record) const;
-
-  // --- For what must not wait
-  /// True: the key's record, of at most this much payload, can be read, replaced and removed without the
-  /// database. Takes what that has in memory into the cache.
-  bool at_hand(std::string_view key, std::uint64_t most_payload_bytes);
-  /// The same, by what is in the generations and in the cache alone.
-  enum class Reach { at_hand, too_much, unknown };
-  Reach reach(std::uint64_t hash, std::string_view key, std::uint64_t most_payload_bytes) const;
-  /// True: no deadline passes up to this time, and neither for that nor for the next deadline must the
-  /// database be asked, after one change of one key that is at hand.
-  bool no_deadline_until(std::uint64_t clock_ms) const {
-    return !first_unsure_ && (database_first_ms_ == 0 || database_first_ms_ > clock_ms) &&
-           (now_->added.empty() || now_->added.begin()->first > clock_ms);
-  }
-  /// True: the same after any number of them, whatever deadlines they set and pass.
-  bool deadlines_in_memory() const {
-    return !first_unsure_ && database_first_ms_ == 0 && now_->removed.empty();
-  }
-
   /// The earliest deadline of all keys; 0: none has one.
   std::uint64_t first_deadline();
+
+  // --- Databases
+  void swap_databases(std::uint8_t a, std::uint8_t b) { std::swap(state_.databases[a], state_.databases[b]); }
+  /// Gives the database a new, empty keyspace.
+  void drop_keyspace(std::uint8_t database);
+  /// The same as data format 1 has it: keyspace 0 stays, empty. Cannot be rolled back.
+  void erase_all();
+
+  // --- Pages
+  std::uint64_t new_version() { return state_.next_version++; }
+  /// One that is missing is corruption.
+  Bytes read_page(const data_format::PageId& id);
+  /// Keeps `page` without a copy. `is_new`: its number was never used. Gives what put() gives.
+  std::optional<std::uint64_t> write_page(const data_format::PageId& id, const Bytes& page, bool is_new);
+  std::optional<std::uint64_t> erase_page(const data_format::PageId& id);
+  const PageTraffic& page_traffic() const { return traffic_; }
+
+  // --- Undoing changes
+  struct Savepoint {
+    data_format::SystemState state;
+    std::uint64_t outer = 0;
+    std::size_t slots = 0;
+    std::size_t drops = 0;
+  };
+  /// They nest, and each ends by release() or roll_back(), before the generation does.
+  Savepoint savepoint();
+  void release(const Savepoint& savepoint);
+  void roll_back(const Savepoint& savepoint);
+  void begin_transaction();
+
+  /// While it is on, whatever would read the disk, wait, or touch a long value throws NotInMemory. That may
+  /// happen in the middle of a change, so it needs a savepoint.
+  void set_memory_only(bool on) { memory_only_ = on; }
+
+  // --- Generations
   /// About what the changes take in memory that no generation before holds.
   std::uint64_t bytes() const { return now_->bytes; }
+  std::uint64_t dropped_bytes() const { return now_->dropped_bytes; }
   /// Ends this generation. Requires that the one before is in the database: nobody needs that any more.
   /// `keys_of_old`: its keys, which stay; may be null. `most_bytes`: for all generations that have ended;
   /// the last two stay whatever they take.
   std::shared_ptr<const Generation> end_generation(std::shared_ptr<const KeyTable> keys_of_old,
                                                    std::uint64_t most_bytes);
-  /// For each entry and query: destroys a part of what end_generation() left. `for_readers`: records that
-  /// have not changed since go to the cache, so that what was written is not read back from the disk. That
-  /// may take another key out of reach.
+  /// For each entry and query: destroys a part of what end_generation() left. `for_readers`: rows that
+  /// have not changed since go to the cache, so that what was written is not read back from the disk.
   void destroy_some_old(std::size_t at_least, bool for_readers);
   /// Between two batches: holds on to nothing of the database.
-  void release() { index_.reset(); }
+  void release();
   /// Right after opening.
   void load_first_deadline();
 
  private:
   using Slot = Generation::Slot;
-  using Deadline = Generation::Deadline;
+  using Entry = Generation::Entry;
+  using KeyspaceId = data_format::KeyspaceId;
+  struct SavedSlot {
+    Entry* entry;
+    Slot slot;
+  };
+  struct Drop {
+    KeyspaceId keyspace;
+    std::uint64_t version;  // 0: the whole keyspace
+  };
 
-  Generation::Entry& slot(std::string_view key, bool want_payload);
-  void load(std::string_view key, std::uint64_t hash, Slot& slot, bool want_payload);
-  bool alive(const Slot& slot) const {
-    return slot.present &&
-           (slot.record.meta.expire_at_ms == 0 || slot.record.meta.expire_at_ms > state_.clock_ms);
-  }
-  void mark_changed(Generation::Entry& entry);
-  void remove(Generation::Entry& entry);
-  void add_deadline(std::uint64_t deadline_ms, const std::string& key);
-  void remove_deadline(std::uint64_t deadline_ms, const std::string& key);
-  std::optional<Deadline> first_in_database();
-  std::optional<Deadline> first_expiry();
+  /// What is known without the database. Nothing: it must be asked.
+  std::optional<Slot> look(std::uint64_t hash, std::string_view key, bool want_payload) const;
+  /// Into value_. False: no such row.
+  bool read_row(std::string_view row);
+  Slot load(const data_format::Keyspace& keyspace, std::uint64_t hash, std::string_view key,
+            bool want_payload, bool to_cache);
+  void require_short(std::uint64_t bytes) const;
+  void require_disk() const;
+  /// With the payload if the key has pages.
+  Entry& entry_of(const data_format::Keyspace& keyspace, std::string_view key);
+  Entry& entry_of(const data_format::PageId& id, bool is_new);
+  /// Before each change of a slot. Gives what put() gives.
+  std::optional<std::uint64_t> begin_change(Entry& entry);
+  /// Null: absent. Keeps the expiry index and the bytes of the generation right, but no count of keys.
+  void assign(Entry& entry, const Record* record);
+  void move_deadline(Entry& entry, std::uint64_t to_ms);
+  void remove(data_format::Keyspace& keyspace, Entry& entry, Pages pages);
+  void drop_pages(KeyspaceId keyspace, const Record& record);
+  void note_drop(const Drop& drop, std::initializer_list<data_format::RowRange> rows);
+  ExpiryIndex& index_of(KeyspaceId keyspace);
+  /// The database with the earliest deadline, and that; 0: there is none.
+  std::pair<std::uint8_t, std::uint64_t> next_to_expire();
 
   Database& database_;
   RecordCache& cache_;
@@ -123,15 +171,17 @@ class Overlay final : public KeyView {
   OldGenerations old_;                  // what is left of those before that one
   bool old_is_valid_ = false;           // all that changed since the newest of them is in now_ and before_
   KeyMemory earlier_;                   // of the generations before that one
+  std::map<KeyspaceId, ExpiryIndex> indexes_;  // of every keyspace in which a key expires
+  bool memory_only_ = false;
+  PageTraffic traffic_;
 
-  /// The earliest deadline of the database's index that this generation does not remove; 0: none. Below it
-  /// there are only the traces of removed rows, which are slow to walk over: every search begins here.
-  std::uint64_t database_first_ms_ = 0;
-  /// The same among the rows of that deadline, of which there may be millions: none with a lower key is left.
-  std::string database_first_key_;
-  /// That row may be removed by now, so the index must be asked: it is there or behind.
-  bool first_unsure_ = false;
-  std::unique_ptr<rocksdb::Iterator> index_;
+  // Savepoints are numbered upwards.
+  std::uint64_t savepoints_ = 0;
+  std::uint64_t innermost_ = 0;  // 0: none is open
+  std::uint64_t first_of_transaction_ = 1;
+  std::vector<SavedSlot> saved_slots_;
+  std::vector<Drop> saved_drops_;
+  std::uint64_t pages_erased_singly_ = 0;  // by drop_pages() in this transaction
 };
 
 }  // namespace kiwi

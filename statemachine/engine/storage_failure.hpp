@@ -20,4 +20,13 @@ struct StorageFailure : std::exception {
 StorageError state_machine_error(StorageVerb verb, StorageKind kind, std::string cause);
 StorageError state_machine_error(StorageVerb verb, const rocksdb::Status& status, const std::string& what);
 
+[[noreturn]] inline void throw_corruption(std::string what) {
+  throw StorageFailure(state_machine_error(StorageVerb::read, StorageKind::corruption, std::move(what)));
+}
+
+/// No failure: what must not wait for the disk would have to (Overlay::set_memory_only).
+struct NotInMemory : std::exception {
+  const char* what() const noexcept override { return "not in memory"; }
+};
+
 }  // namespace kiwi

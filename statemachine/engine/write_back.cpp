@@ -19,19 +19,20 @@ void WriteBack::write() {
     if (!content_.state_row.empty())
       rows.put(data_format::kStateRow, content_.state_row);
   };
-  if (changes.bytes >= content_.least_table_bytes && !changes.erased_all && database_.takes_tables()) {
+  const auto dropped = changes.dropped_rows();
+  if (changes.bytes >= content_.least_table_bytes && dropped.empty() && database_.takes_tables()) {
     database_.write_table(give_all, content_.applied);
     return;
   }
   rocksdb::WriteBatch batch(changes.bytes);
-  if (changes.erased_all)
-    for (const char space : {data_format::kKeySpace, data_format::kExpirySpace}) {
-      const char end = static_cast<char>(space + 1);
-      batch.DeleteRange(rocksdb::Slice(&space, 1), rocksdb::Slice(&end, 1));
-    }
+  for (const auto& range : dropped) batch.DeleteRange(range.begin, range.end);
   BatchRows rows(batch);
   give_all(rows);
   database_.write(batch, content_.applied);
+  if (changes.dropped_bytes < kDroppedBytesWorthFlush)
+    return;
+  if (auto flushed = database_.flush(); !flushed)
+    throw StorageFailure(flushed.error());
 }
 
 void WriteBack::hurry() {

@@ -18,6 +18,10 @@
 
 namespace kiwi {
 
+/// A generation that drops so much is written and flushed at once, even on an idle node: only a compaction
+/// gives the disk space back.
+inline constexpr std::uint64_t kDroppedBytesWorthFlush = 4u << 20;
+
 class WriteBack {
  public:
   struct Content {

@@ -9,8 +9,7 @@
 #include "messages/fault_points.hpp"
 #include "rocksdb/write_batch.h"
 #include "statemachine/commands/command_table.hpp"
-#include "statemachine/commands/common/handler.hpp"
-#include "statemachine/commands/common/text.hpp"
+#include "statemachine/commands/dispatch.hpp"
 #include "statemachine/engine/storage_failure.hpp"
 #include "statemachine/redis/guarded.hpp"
 #include "statemachine/redis/redis_machine_impl.hpp"
@@ -52,6 +51,29 @@ std::optional<Reply> reject_unknown(const Bytes& payload) {
   return Reply::error(unknown_command_error(request->command));
 }
 
+std::uint16_t level_of_payload(const Bytes& payload) {
+  const auto request = decode_request(payload);
+  return request ? level_of(*request) : kBaseFeatureLevel;
+}
+
+/// Every replica builds the replies of a whole batch. Each is bounded by its budget, but a batch of short
+/// entries could still ask for all the memory there is.
+class BatchReplies {
+ public:
+  Reply take(Reply reply) {
+    constexpr std::uint64_t kAlwaysKept = 4u << 10;
+    const auto weight = weight_bytes(reply);
+    if (weight > kAlwaysKept && weight_ > 2 * kMaxReplyBytes)
+      return Reply::error(
+          "ERR the command took effect, but its reply was dropped: too many large replies at a time");
+    weight_ += weight;
+    return reply;
+  }
+
+ private:
+  std::uint64_t weight_ = 0;
+};
+
 /// An empty request for what is no command.
 Decoded<ClientRequest> decode_command(const Entry& entry) {
   return entry.kind == EntryKind::command ? decode_request(entry.payload) : ClientRequest{};
@@ -79,7 +101,10 @@ RedisMachine::RedisMachine(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) 
 RedisMachine::~RedisMachine() = default;
 
 MachineTraits RedisMachine::traits() const {
-  return {.steps_clock_back = true, .expires_in_slices = true, .reject = reject_unknown};
+  return {.steps_clock_back = true,
+          .expires_in_slices = true,
+          .reject = reject_unknown,
+          .level_of = level_of_payload};
 }
 
 AppliedState RedisMachine::applied_state() const {
@@ -94,7 +119,7 @@ void RedisMachine::Impl::foresee(std::span<const Decoded<ClientRequest>> request
   std::size_t keys = 0;
   for (const auto& request : requests.first(std::min(requests.size(), kForeseen)))
     if (request && request->command.args.size() > 1)
-      hashes[keys++] = data_format::key_hash(request->command.args[1].view());
+      hashes[keys++] = overlay->hash_of(request->database, request->command.args[1].view());
   overlay->foresee(std::span(hashes).first(keys));
 }
 
@@ -104,21 +129,27 @@ Reply RedisMachine::Impl::apply_command(const Entry& entry, const Decoded<Client
   const auto& command = request->command;
   if (command.args.empty())
     damaged_entry(entry, "a command without a name");
-  const auto name = command.args[0].view();
-  const auto* handler = find_handler(name);
-  if (handler == nullptr && membership.feature_level >= kFeatureLevel3)
-    unknown_in_log(entry, command);
   // At the base level an embedding application could propose one, and every version answers it alike.
-  if (handler == nullptr)
-    return Reply::error(unknown_command_error(command));
-  if (!arity_fits(*handler, command.args.size()))
-    return errors::wrong_arity(name);
-  if (handler->write != nullptr) {
-    ApplyContext context{*overlay, state.clock_ms};
-    return handler->write(context, command);
+  if (membership.feature_level >= kFeatureLevel3 && find_handler(command.args[0].view()) == nullptr)
+    unknown_in_log(entry, command);
+  if (request->database != 0 && membership.feature_level < kFeatureLevel3)
+    return Reply::error("ERR DB index is out of range");
+  Budget whole;
+  const auto seed = entry.id.index.value + (KIWI_MUTANT(random_by_node) ? totals.queries : 0);
+  Transaction tx(
+      *overlay, inline_budget ? *inline_budget : whole,
+      {.seed = mix(seed), .feature_level = membership.feature_level, .database = request->database});
+  return run(tx, command);
+}
+
+Reply RedisMachine::Impl::run(Transaction& tx, const RedisCommand& command) const {
+  try {
+    return execute(tx, command);
+  } catch (const OverBudget& over) {
+    if (inline_budget)
+      throw;
+    return over_budget_error(over);
   }
-  ReadContext context{*overlay, state.clock_ms, mix(entry.id.index.value)};
-  return handler->read(context, command);
 }
 
 Reply RedisMachine::Impl::apply_entry(const Entry& entry, const Decoded<ClientRequest>& request) {
@@ -175,12 +206,13 @@ Result<ApplyResult> RedisMachine::apply(const std::vector<Entry>& entries) {
     impl_->flush_if_asked();
     ApplyResult result;
     result.replies.reserve(entries.size());
+    BatchReplies replies;
     for (std::size_t next = 0; next < entries.size();) {
       const auto requests = decode_some(std::span(entries).subspan(next), Impl::kForeseen);
       impl_->foresee(requests);
       for (const auto& request : requests) {
         const auto& entry = entries[next++];
-        result.replies.push_back(impl_->apply_entry(entry, request));
+        result.replies.push_back(replies.take(impl_->apply_entry(entry, request)));
         impl_->destroy_some_old(request);
         if (entry.kind == EntryKind::digest) {
           impl_->commit();
@@ -199,21 +231,6 @@ Result<ApplyResult> RedisMachine::apply(const std::vector<Entry>& entries) {
   });
 }
 
-Reply RedisMachine::Impl::answer(const RedisCommand& command, ReadView& view, std::uint64_t seed) {
-  if (command.args.empty())
-    return Reply::error("ERR empty command");
-  const auto name = command.args[0].view();
-  const auto* handler = find_handler(name);
-  if (handler == nullptr)
-    return Reply::error(unknown_command_error(command));
-  if (!arity_fits(*handler, command.args.size()))
-    return errors::wrong_arity(name);
-  if (handler->read == nullptr)
-    return Reply::error("ERR '" + lower(name) + "' changes the state and cannot be a query");
-  ReadContext context{view, view.now_ms(), seed};
-  return handler->read(context, command);
-}
-
 StateAnswer RedisMachine::Impl::answer(const StateQuery& query, const Decoded<ClientRequest>& request) {
   ++totals.queries;
   demand.query();
@@ -223,12 +240,19 @@ StateAnswer RedisMachine::Impl::answer(const StateQuery& query, const Decoded<Cl
     answered.reply = Reply::error("ERR the query cannot be decoded: " + request.error().what);
     return answered;
   }
-  ReadView view(*database, cache, *overlay, state, query.now_ms, counts, [this] { commit(); });
-  const auto seed = mix(mix(mix(state.applied.index.value) ^ query.now_ms) ^ query.token);
-  answered.reply = answer(request->command, view, seed);
+  Budget whole;
+  Transaction tx(*overlay, inline_budget ? *inline_budget : whole,
+                 {.now_ms = query.now_ms,
+                  .seed = mix(mix(mix(state.applied.index.value) ^ query.now_ms) ^ query.token),
+                  .feature_level = membership.feature_level,
+                  .database = request->database,
+                  .is_query = true});
+  answered.reply = run(tx, request->command);
+  totals.keyspace_hits += tx.hits();
+  totals.keyspace_misses += tx.misses();
   if (KIWI_MUTANT(always_wrong) && totals.queries % 50 == 0 && answered.reply.type == Reply::Type::bulk)
     answered.reply = Reply::bulk(std::string("canary"));
-  answered.needs_tick_ms = view.needs_tick_ms();
+  answered.needs_tick_ms = tx.needs_tick_ms();
   return answered;
 }
 
@@ -304,6 +328,11 @@ Result<std::optional<StateDigest>> RedisMachine::digest_now() {
   });
 }
 
+std::pair<std::uint64_t, std::uint64_t> RedisMachine::pages_read_and_written() const {
+  const std::lock_guard lock(impl_->mutex);
+  return {impl_->overlay->page_traffic().read, impl_->overlay->page_traffic().written};
+}
+
 StateStats RedisMachine::stats() const {
   const std::lock_guard lock(impl_->mutex);
   auto stats = impl_->totals;
@@ -312,8 +341,8 @@ StateStats RedisMachine::stats() const {
   stats.disk_bytes = impl_->database->disk_bytes();
   stats.memory_bytes = impl_->database->memory_bytes() + impl_->overlay->bytes() + impl_->cache.bytes();
   stats.durable_applied = impl_->database->durable();
-  stats.keyspace_hits = impl_->counts.hits;
-  stats.keyspace_misses = impl_->counts.misses;
+  for (const auto& keyspace : impl_->state.databases)
+    stats.databases.push_back({keyspace.keys, keyspace.keys_with_expiry});
   stats.scrub = impl_->database->scrub_figures();
   return stats;
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-// The replicated Redis machine: strings and keys on RocksDB. The bytes are drawn in data_format.hpp.
+// The replicated Redis machine: Redis' data types on RocksDB. The bytes are drawn in data_format.hpp.
 //
 // Owner: the state machine actor. All calls on one thread, one after the other; what work_aside() gives, the
 // snapshot builder, and the two calls named at_once may be used on others.
@@ -12,6 +12,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "statemachine/state_machine.hpp"
 
@@ -77,8 +78,8 @@ class RedisMachine final : public StateMachine {
   Result<StateAnswer> query(const StateQuery& query) override;
   Result<void> query_each(const std::vector<StateQuery>& queries,
                           const std::function<bool(StateAnswer)>& take) override;
-  /// Commands with one key whose record is in memory, while nothing else is to be done: no deadline that
-  /// passes, no write-back that begins, no digest.
+  /// Commands with one key that need little, and only what is in memory, while nothing else is to be done: no
+  /// deadline that passes, no write-back that begins, no digest.
   std::optional<AppliedAtOnce> apply_at_once(const std::vector<Entry>& entries) override;
   std::optional<AnsweredAtOnce> query_at_once(const std::vector<StateQuery>& queries) override;
   Result<Index> flush() override;
@@ -89,6 +90,8 @@ class RedisMachine final : public StateMachine {
   std::optional<StateDigest> digest(Index index) const override;
   Result<std::optional<StateDigest>> digest_now() override;
   StateStats stats() const override;
+  /// Pages of collections, in memory or not, since the database was opened.
+  std::pair<std::uint64_t, std::uint64_t> pages_read_and_written() const;
   Index durable_applied() override;
   /// May only begin it: the flush is asked for once what is applied now is written, by a later call.
   Result<void> request_flush() override;

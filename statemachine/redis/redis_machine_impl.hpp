@@ -14,10 +14,10 @@
 #include "statemachine/engine/database.hpp"
 #include "statemachine/engine/overlay.hpp"
 #include "statemachine/engine/read_demand.hpp"
-#include "statemachine/engine/read_view.hpp"
 #include "statemachine/engine/write_back.hpp"
 #include "statemachine/redis/digest.hpp"
 #include "statemachine/redis/redis_machine.hpp"
+#include "statemachine/transaction/transaction.hpp"
 
 namespace kiwi {
 
@@ -40,16 +40,17 @@ struct RedisMachine::Impl {
   Reply apply_entry(const Entry& entry, const Decoded<ClientRequest>& request);
   Reply apply_command(const Entry& entry, const Decoded<ClientRequest>& request);
   StateAnswer answer(const StateQuery& query, const Decoded<ClientRequest>& request);
-  Reply answer(const RedisCommand& command, ReadView& view, std::uint64_t seed);
-  /// After an entry or a query. Not between those of a batch that is done at once: their keys stay in reach.
+  /// Turns a budget that runs out into the reply, unless it is the small one of an inline batch.
+  Reply run(Transaction& tx, const RedisCommand& command) const;
+  /// After an entry or a query.
   void destroy_some_old(const Decoded<ClientRequest>& request);
   static constexpr std::size_t kForeseen = 16;
   /// Has the CPU fetch what is known of the first keys of the first kForeseen, all at the same time.
   void foresee(std::span<const Decoded<ClientRequest>> requests) const;
-  /// Its one key is at hand, and what it may give is small.
-  bool is_prompt(const Decoded<ClientRequest>& request);
-  /// After each was found prompt: they still are, all together.
-  bool all_in_reach(const std::vector<Decoded<ClientRequest>>& requests) const;
+  /// Runs `work` on what is in memory, within a small budget. False: that was not enough, and nothing has
+  /// changed.
+  template <class Work>
+  bool attempt_inline(Work work);
   /// The machine's own business does not come in between.
   bool is_quiet() const;
   /// Everything applied so far is in the database when this returns.
@@ -81,8 +82,8 @@ struct RedisMachine::Impl {
   // Both hold on to the database while it is open: there from load() until install().
   std::optional<Overlay> overlay;
   std::optional<Digests> digests;
-  ReadView::Counts counts;
-  StateStats totals;  // the counters in it only
+  std::optional<Budget> inline_budget;  // within attempt_inline()
+  StateStats totals;                    // the counters in it only
   ReadDemand demand;
   std::optional<StorageError> failed;
   bool closing = false;                   // the destructor waits for write_back_for_others

@@ -1,5 +1,5 @@
-// What needs neither a disk nor a wait, told before anything is changed. The thread that asks is the IO
-// thread of a node: what holds it up holds up heartbeats.
+// The fast path: a batch is attempted on what is in memory, and rolled back if that is not enough. The thread
+// that asks is the IO thread of a node: what holds it up holds up heartbeats.
 
 #include <algorithm>
 #include <mutex>
@@ -17,14 +17,23 @@ namespace {
 /// that: the thread that asks has other things to do meanwhile.
 constexpr std::size_t kMostEntries = 32;
 constexpr std::size_t kMostQueries = 256;
-/// Of one request, and of the value that its key holds.
+/// Of one request.
 constexpr std::uint64_t kMostBytes = 4u << 10;
 /// Of all requests together, so that a value that grows with each stays short.
 constexpr std::uint64_t kMostBatchBytes = 16u << 10;
-/// Not SETRANGE, of which a short request makes a long value.
-bool is_short(const CommandSpec& spec) {
-  const bool is_set = spec.name == "set" || spec.name == "setex" || spec.name == "psetex";
-  return ((spec.flags & kFlagFast) != 0 || is_set) && spec.first_key == 1 && spec.last_key == 1;
+/// The budget of a whole batch: under a millisecond.
+constexpr std::uint64_t kInlineSteps = 16u << 10;
+constexpr std::uint64_t kInlineBytes = 2u << 20;
+
+/// Others would mostly be rolled back.
+bool is_worth_attempt(const Decoded<ClientRequest>& request) {
+  if (!request || request->command.args.size() < 2)
+    return false;
+  const auto* spec = find_command_name(request->command.args[0].view());
+  if (spec == nullptr || spec->first_key != 1 || spec->last_key != 1)
+    return false;
+  return (spec->flags & kFlagFast) != 0 || spec->name == "set" || spec->name == "setex" ||
+         spec->name == "psetex";
 }
 
 }  // namespace
@@ -35,21 +44,32 @@ bool RedisMachine::Impl::is_quiet() const {
   return !failed && overlay && !flush_is_next && !database->background_error();
 }
 
-bool RedisMachine::Impl::is_prompt(const Decoded<ClientRequest>& request) {
-  if (!request || request->command.args.size() < 2)
-    return false;
-  const auto& command = request->command;
-  const auto* spec = find_command_name(command.args[0].view());
-  return spec != nullptr && is_short(*spec) && overlay->at_hand(command.args[1].view(), kMostBytes);
-}
-
-/// One key may have pushed another out of the cache.
-bool RedisMachine::Impl::all_in_reach(const std::vector<Decoded<ClientRequest>>& requests) const {
-  return requests.size() == 1 || std::all_of(requests.begin(), requests.end(), [&](const auto& request) {
-           const auto& args = request->command.args;
-           return args.empty() || overlay->reach(data_format::key_hash(args[1].view()), args[1].view(),
-                                                 kMostBytes) == Overlay::Reach::at_hand;
-         });
+template <class Work>
+bool RedisMachine::Impl::attempt_inline(Work work) {
+  const auto savepoint = overlay->savepoint();
+  const auto totals_before = totals;
+  const auto demand_before = demand;
+  inline_budget.emplace(kInlineSteps, kInlineBytes);
+  overlay->set_memory_only(true);
+  bool done = false;
+  try {
+    work();
+    done = true;
+  } catch (const NotInMemory&) {
+    KIWI_MARK("apply.inline_missed");
+  } catch (const OverBudget&) {
+    KIWI_MARK("apply.inline_missed");
+  }
+  overlay->set_memory_only(false);
+  inline_budget.reset();
+  if (done) {
+    overlay->release(savepoint);
+    return true;
+  }
+  overlay->roll_back(savepoint);
+  totals = totals_before;
+  demand = demand_before;
+  return false;
 }
 
 std::optional<AppliedAtOnce> RedisMachine::apply_at_once(const std::vector<Entry>& entries) {
@@ -60,7 +80,7 @@ std::optional<AppliedAtOnce> RedisMachine::apply_at_once(const std::vector<Entry
   if (!lock.owns_lock() || !impl.is_quiet())
     return std::nullopt;
   // The owner begins the next write-back. What a few commands add beyond the limit it need not wait for.
-  if (impl.has_gathered_much() || (entries.size() > 1 && !impl.overlay->deadlines_in_memory()))
+  if (impl.has_gathered_much())
     return std::nullopt;
   std::uint64_t bytes = 0;
   for (const auto& entry : entries) bytes += entry.payload.size();
@@ -68,7 +88,6 @@ std::optional<AppliedAtOnce> RedisMachine::apply_at_once(const std::vector<Entry
     return std::nullopt;
   std::vector<Decoded<ClientRequest>> requests;
   requests.reserve(entries.size());
-  auto stamp_ms = impl.state.clock_ms;
   for (const auto& entry : entries) {
     const bool is_command = entry.kind == EntryKind::command;
     if (!is_command && entry.kind != EntryKind::blank && entry.kind != EntryKind::tick)
@@ -76,30 +95,30 @@ std::optional<AppliedAtOnce> RedisMachine::apply_at_once(const std::vector<Entry
     if (entry.payload.size() > kMostBytes)
       return std::nullopt;
     requests.push_back(is_command ? decode_request(entry.payload) : ClientRequest{});
-    if (is_command && !impl.is_prompt(requests.back()))
+    if (is_command && !is_worth_attempt(requests.back()))
       return std::nullopt;
-    stamp_ms = std::max(stamp_ms, entry.stamp_ms);
   }
-  if (!impl.all_in_reach(requests) || !impl.overlay->no_deadline_until(stamp_ms))
-    return std::nullopt;
-  auto done = guarded(*impl.database, impl.failed, [&] {
+  auto done = guarded(*impl.database, impl.failed, [&]() -> std::optional<AppliedAtOnce> {
     if (impl.write_back)
       impl.write_back->finished();  // throws its failure
     AppliedAtOnce at_once;
     at_once.result.replies.reserve(entries.size());
-    for (std::size_t i = 0; i < entries.size(); ++i)
-      at_once.result.replies.push_back(impl.apply_entry(entries[i], requests[i]));
+    const bool applied = impl.attempt_inline([&] {
+      for (std::size_t i = 0; i < entries.size(); ++i)
+        at_once.result.replies.push_back(impl.apply_entry(entries[i], requests[i]));
+      at_once.result.next_deadline_ms = impl.overlay->first_deadline();
+    });
+    if (!applied)
+      return std::nullopt;
+    KIWI_MARK("apply.at_once");
     for (const auto& request : requests) impl.destroy_some_old(request);
     ++impl.totals.batches_applied;
-    at_once.result.next_deadline_ms = impl.overlay->first_deadline();
-    impl.overlay->release();
     at_once.applied = impl.state.applied;
     at_once.stamp_ms = impl.state.clock_ms;
     at_once.durable = impl.database->durable();
     return at_once;
   });
-  KIWI_MARK("apply.at_once");
-  return done ? std::optional(std::move(*done)) : std::nullopt;
+  return done ? std::move(*done) : std::nullopt;
 }
 
 std::optional<AnsweredAtOnce> RedisMachine::query_at_once(const std::vector<StateQuery>& queries) {
@@ -115,27 +134,28 @@ std::optional<AnsweredAtOnce> RedisMachine::query_at_once(const std::vector<Stat
     if (query.payload.size() > kMostBytes)
       return std::nullopt;
     requests.push_back(decode_request(query.payload));
-  }
-  for (std::size_t i = 0; i < requests.size(); ++i) {
-    if (i % Impl::kForeseen == 0)
-      impl.foresee(std::span(requests).subspan(i));
-    if (!impl.is_prompt(requests[i]))
+    if (!is_worth_attempt(requests.back()))
       return std::nullopt;
   }
-  if (!impl.all_in_reach(requests))
-    return std::nullopt;
-  auto done = guarded(*impl.database, impl.failed, [&] {
+  auto done = guarded(*impl.database, impl.failed, [&]() -> std::optional<AnsweredAtOnce> {
     AnsweredAtOnce at_once;
     at_once.applied = impl.state.applied.index;
     at_once.answers.reserve(queries.size());
-    for (std::size_t i = 0; i < queries.size(); ++i)
-      at_once.answers.push_back(impl.answer(queries[i], requests[i]));
+    const bool answered = impl.attempt_inline([&] {
+      for (std::size_t i = 0; i < queries.size(); ++i) {
+        if (i % Impl::kForeseen == 0)
+          impl.foresee(std::span(requests).subspan(i));
+        at_once.answers.push_back(impl.answer(queries[i], requests[i]));
+      }
+    });
+    if (!answered)
+      return std::nullopt;
     // No more than a batch of writes: what is destroyed may be long, whatever was asked for.
     for (std::size_t i = 0; i < std::min(requests.size(), kMostEntries); ++i)
       impl.destroy_some_old(requests[i]);
     return at_once;
   });
-  return done ? std::optional(std::move(*done)) : std::nullopt;
+  return done ? std::move(*done) : std::nullopt;
 }
 
 }  // namespace kiwi

@@ -78,10 +78,11 @@ void RedisMachine::Impl::begin_write_back_if_due() {
     room_seen_at = overlay->bytes();
     unwritten_limit = room_to_gather();
   }
-  if (overlay->bytes() < unwritten_limit)
+  const bool dropped_much = overlay->dropped_bytes() >= kDroppedBytesWorthFlush;
+  if (overlay->bytes() < unwritten_limit && !dropped_much)
     return;
   if (write_back && !write_back->finished()) {
-    if (overlay->bytes() < 2 * unwritten_limit) {
+    if (overlay->bytes() < 2 * unwritten_limit && !dropped_much) {
       write_back->hurry();
       return;
     }

@@ -5,17 +5,20 @@
 
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 #include "messages/client.hpp"
+#include "messages/feature_level.hpp"
 #include "messages/reply.hpp"
 
 namespace kiwi {
 
-struct ReadContext;
-struct ApplyContext;
+class Transaction;
 /// See handler.hpp for what a handler may do.
-using ReadHandler = Reply (*)(ReadContext&, const RedisCommand&);
-using WriteHandler = Reply (*)(ApplyContext&, const RedisCommand&);
+using Handler = Reply (*)(Transaction&, const RedisCommand&);
+/// Positions in args of keys that only an option or a keyword reveals. Takes any arguments of the right
+/// arity.
+using KeyFinder = std::vector<std::size_t> (*)(const RedisCommand&);
 
 enum class CommandPlace : std::uint8_t {
   connection,  // answered by the connection itself: PING, HELLO, CLIENT, ...
@@ -33,6 +36,10 @@ struct CommandSpec {
   int first_key = 0;
   int last_key = 0;  // negative: counted from the end
   int key_step = 0;
+  /// For kFlagMovableKeys, after the keys above: the position of an argument that counts the keys after it
+  /// (0: none), and a search for yet others.
+  int numkeys_at = 0;
+  KeyFinder more_keys = nullptr;
   std::uint32_t flags = 0;           // CommandFlag bits
   std::string_view categories = {};  // "@read @string @fast"
   std::string_view summary = {};
@@ -40,17 +47,22 @@ struct CommandSpec {
   std::string_view group = {};
   std::string_view complexity = {};
   std::string_view arguments = {};  // in the notation that command_arguments.hpp explains; for COMMAND DOCS
-  /// Access flags of the keys ("RW access update"); with ';' between them, one set for each key of its own.
+  /// Access flags of the keys ("RW access update"); with ';' between them, one set for each key of its own,
+  /// and the last one for the movable keys.
   std::string_view key_flags = {};
   std::string_view tips = {};              // "nondeterministic_output ...", separated by blanks
   std::string_view deprecated_since = {};  // empty: not deprecated
   std::string_view replaced_by = {};
   bool has_subcommands = false;
-  /// Exactly one is set for a top-level command of the state machine, none for any other. A container's
-  /// handler runs its subcommands.
-  ReadHandler read = nullptr;
-  WriteHandler write = nullptr;
+  /// Set for a command of the state machine. A container has none unless it runs its subcommands itself.
+  Handler handler = nullptr;
+  /// Below this feature level the command is unknown. registry.cpp sets it for a whole group.
+  std::uint16_t level = kBaseFeatureLevel;
 };
+
+constexpr bool is_for_machine(const CommandSpec& spec) {
+  return spec.place == CommandPlace::read || spec.place == CommandPlace::write;
+}
 
 enum CommandFlag : std::uint32_t {
   kFlagWrite = 1u << 0,
@@ -64,6 +76,7 @@ enum CommandFlag : std::uint32_t {
   kFlagMovableKeys = 1u << 8,
   kFlagNoscript = 1u << 9,
   kFlagAllowBusy = 1u << 10,
+  kFlagBlocking = 1u << 11,
 };
 
 }  // namespace kiwi

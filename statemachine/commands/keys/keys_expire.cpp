@@ -48,7 +48,7 @@ bool allowed(const Conditions& conditions, std::int64_t deadline_ms, std::int64_
          !(conditions.if_less && has && deadline_ms >= current_ms);
 }
 
-Reply expire_with(ApplyContext& context, const RedisCommand& command, ExpiryOption option) {
+Reply expire_with(Transaction& tx, const RedisCommand& command, ExpiryOption option) {
   Conditions conditions;
   if (auto error = parse_conditions(command, conditions))
     return *error;
@@ -63,44 +63,47 @@ Reply expire_with(ApplyContext& context, const RedisCommand& command, ExpiryOpti
     deadline_ms *= 1000;
   }
   if (!option.absolute) {
-    const auto now = static_cast<std::int64_t>(context.now_ms);
+    const auto now = static_cast<std::int64_t>(tx.now_ms());
     if (deadline_ms > kMax - now)
       return invalid();
     deadline_ms += now;
   }
   const auto key = command.args[1].view();
-  auto record = context.keys.get(key);
+  auto record = tx.get(key);
   if (!record || !allowed(conditions, deadline_ms, static_cast<std::int64_t>(record->meta.expire_at_ms)))
     return Reply::of(0);
-  if (deadline_ms <= static_cast<std::int64_t>(context.now_ms)) {
-    context.keys.erase(key);
+  if (deadline_ms <= static_cast<std::int64_t>(tx.now_ms())) {
+    tx.erase(key);
+    tx.notify(EventClass::generic, "del", key);
     return Reply::of(1);
   }
   record->meta.expire_at_ms = static_cast<std::uint64_t>(deadline_ms);
-  context.keys.put(key, std::move(*record));
+  tx.put(key, *record);
+  tx.notify(EventClass::generic, "expire", key);
   return Reply::of(1);
 }
 
-Reply expire(ApplyContext& context, const RedisCommand& command) {
-  return expire_with(context, command, {TimeUnit::seconds, false});
+Reply expire(Transaction& tx, const RedisCommand& command) {
+  return expire_with(tx, command, {TimeUnit::seconds, false});
 }
-Reply pexpire(ApplyContext& context, const RedisCommand& command) {
-  return expire_with(context, command, {TimeUnit::milliseconds, false});
+Reply pexpire(Transaction& tx, const RedisCommand& command) {
+  return expire_with(tx, command, {TimeUnit::milliseconds, false});
 }
-Reply expireat(ApplyContext& context, const RedisCommand& command) {
-  return expire_with(context, command, {TimeUnit::seconds, true});
+Reply expireat(Transaction& tx, const RedisCommand& command) {
+  return expire_with(tx, command, {TimeUnit::seconds, true});
 }
-Reply pexpireat(ApplyContext& context, const RedisCommand& command) {
-  return expire_with(context, command, {TimeUnit::milliseconds, true});
+Reply pexpireat(Transaction& tx, const RedisCommand& command) {
+  return expire_with(tx, command, {TimeUnit::milliseconds, true});
 }
 
-Reply persist(ApplyContext& context, const RedisCommand& command) {
+Reply persist(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
-  auto record = context.keys.get(key);
+  auto record = tx.get(key);
   if (!record || record->meta.expire_at_ms == 0)
     return Reply::of(0);
   record->meta.expire_at_ms = 0;
-  context.keys.put(key, std::move(*record));
+  tx.put(key, *record);
+  tx.notify(EventClass::generic, "persist", key);
   return Reply::of(1);
 }
 
@@ -108,34 +111,32 @@ constexpr std::int64_t kNoKey = -2;
 constexpr std::int64_t kNoDeadline = -1;
 
 /// The deadline, or kNoKey or kNoDeadline.
-std::int64_t deadline_of(ReadContext& context, const RedisCommand& command) {
-  const auto meta = context.keys.meta(command.args[1].view());
+std::int64_t deadline_of(Transaction& tx, const RedisCommand& command) {
+  const auto meta = tx.meta(command.args[1].view());
   if (!meta)
     return kNoKey;
   return meta->expire_at_ms == 0 ? kNoDeadline : static_cast<std::int64_t>(meta->expire_at_ms);
 }
 
-std::int64_t remaining_ms(ReadContext& context, const RedisCommand& command) {
-  const auto deadline = deadline_of(context, command);
+std::int64_t remaining_ms(Transaction& tx, const RedisCommand& command) {
+  const auto deadline = deadline_of(tx, command);
   if (deadline < 0)
     return deadline;
-  return std::max<std::int64_t>(0, deadline - static_cast<std::int64_t>(context.now_ms));
+  return std::max<std::int64_t>(0, deadline - static_cast<std::int64_t>(tx.now_ms()));
 }
 
 /// To the nearest, as Redis does.
 std::int64_t to_seconds(std::int64_t ms) { return ms < 0 ? ms : ms / 1000 + (ms % 1000 >= 500 ? 1 : 0); }
 
-Reply ttl(ReadContext& context, const RedisCommand& command) {
-  return Reply::of(to_seconds(remaining_ms(context, command)));
+Reply ttl(Transaction& tx, const RedisCommand& command) {
+  return Reply::of(to_seconds(remaining_ms(tx, command)));
 }
-Reply pttl(ReadContext& context, const RedisCommand& command) {
-  return Reply::of(remaining_ms(context, command));
+Reply pttl(Transaction& tx, const RedisCommand& command) { return Reply::of(remaining_ms(tx, command)); }
+Reply expiretime(Transaction& tx, const RedisCommand& command) {
+  return Reply::of(to_seconds(deadline_of(tx, command)));
 }
-Reply expiretime(ReadContext& context, const RedisCommand& command) {
-  return Reply::of(to_seconds(deadline_of(context, command)));
-}
-Reply pexpiretime(ReadContext& context, const RedisCommand& command) {
-  return Reply::of(deadline_of(context, command));
+Reply pexpiretime(Transaction& tx, const RedisCommand& command) {
+  return Reply::of(deadline_of(tx, command));
 }
 
 }  // namespace
@@ -156,7 +157,7 @@ std::span<const CommandSpec> expire_commands() {
        .complexity = "O(1)",
        .arguments = "key:key seconds:integer condition:oneof?@7.0.0[nx=NX xx=XX gt=GT lt=LT]",
        .key_flags = "RW update",
-       .write = expire},
+       .handler = expire},
       {.name = "pexpire",
        .arity = -3,
        .place = CommandPlace::write,
@@ -171,7 +172,7 @@ std::span<const CommandSpec> expire_commands() {
        .complexity = "O(1)",
        .arguments = "key:key milliseconds:integer condition:oneof?@7.0.0[nx=NX xx=XX gt=GT lt=LT]",
        .key_flags = "RW update",
-       .write = pexpire},
+       .handler = pexpire},
       {.name = "expireat",
        .arity = -3,
        .place = CommandPlace::write,
@@ -186,7 +187,7 @@ std::span<const CommandSpec> expire_commands() {
        .complexity = "O(1)",
        .arguments = "key:key unix-time-seconds:unix-time condition:oneof?@7.0.0[nx=NX xx=XX gt=GT lt=LT]",
        .key_flags = "RW update",
-       .write = expireat},
+       .handler = expireat},
       {.name = "pexpireat",
        .arity = -3,
        .place = CommandPlace::write,
@@ -202,7 +203,7 @@ std::span<const CommandSpec> expire_commands() {
        .arguments =
            "key:key unix-time-milliseconds:unix-time condition:oneof?@7.0.0[nx=NX xx=XX gt=GT lt=LT]",
        .key_flags = "RW update",
-       .write = pexpireat},
+       .handler = pexpireat},
       {.name = "persist",
        .arity = 2,
        .place = CommandPlace::write,
@@ -217,7 +218,7 @@ std::span<const CommandSpec> expire_commands() {
        .complexity = "O(1)",
        .arguments = "key:key",
        .key_flags = "RW update",
-       .write = persist},
+       .handler = persist},
       {.name = "ttl",
        .arity = 2,
        .place = CommandPlace::read,
@@ -233,7 +234,7 @@ std::span<const CommandSpec> expire_commands() {
        .arguments = "key:key",
        .key_flags = "RO access",
        .tips = "nondeterministic_output",
-       .read = ttl},
+       .handler = ttl},
       {.name = "pttl",
        .arity = 2,
        .place = CommandPlace::read,
@@ -249,7 +250,7 @@ std::span<const CommandSpec> expire_commands() {
        .arguments = "key:key",
        .key_flags = "RO access",
        .tips = "nondeterministic_output",
-       .read = pttl},
+       .handler = pttl},
       {.name = "expiretime",
        .arity = 2,
        .place = CommandPlace::read,
@@ -264,7 +265,7 @@ std::span<const CommandSpec> expire_commands() {
        .complexity = "O(1)",
        .arguments = "key:key",
        .key_flags = "RO access",
-       .read = expiretime},
+       .handler = expiretime},
       {.name = "pexpiretime",
        .arity = 2,
        .place = CommandPlace::read,
@@ -279,7 +280,7 @@ std::span<const CommandSpec> expire_commands() {
        .complexity = "O(1)",
        .arguments = "key:key",
        .key_flags = "RO access",
-       .read = pexpiretime},
+       .handler = pexpiretime},
   };
   return kCommands;
 }

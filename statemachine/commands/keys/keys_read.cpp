@@ -1,8 +1,8 @@
 // Commands that look at keys of any type, at all keys, and at the machine itself.
 
-#include "statemachine/commands/common/glob.hpp"
 #include "statemachine/commands/common/handler.hpp"
 #include "statemachine/commands/common/reply_budget.hpp"
+#include "statemachine/commands/common/scan_options.hpp"
 #include "statemachine/commands/common/text.hpp"
 #include "statemachine/commands/keys/object.hpp"
 #include "statemachine/commands/keys/scan.hpp"
@@ -10,25 +10,24 @@
 namespace kiwi {
 namespace {
 
-Reply exists(ReadContext& context, const RedisCommand& command) {
+Reply exists(Transaction& tx, const RedisCommand& command) {
   std::int64_t found = 0;
-  for (std::size_t i = 1; i < command.args.size(); ++i)
-    found += context.keys.meta(command.args[i].view()) ? 1 : 0;
+  for (std::size_t i = 1; i < command.args.size(); ++i) found += tx.meta(command.args[i].view()) ? 1 : 0;
   return Reply::of(found);
 }
 
-Reply type(ReadContext& context, const RedisCommand& command) {
-  const auto meta = context.keys.meta(command.args[1].view());
+Reply type(Transaction& tx, const RedisCommand& command) {
+  const auto meta = tx.meta(command.args[1].view());
   return Reply::simple(std::string(meta ? type_name(meta->type) : "none"));
 }
 
-Reply keys(ReadContext& context, const RedisCommand& command) {
+Reply keys(Transaction& tx, const RedisCommand& command) {
   const auto pattern = command.args[1].view();
   std::vector<Reply> found;
   ReplyBudget budget;
   bool fits = true;
-  context.keys.walk(0, [&](std::uint64_t, std::string_view key, const Meta&) {
-    if (!glob_matches(pattern, key))
+  tx.walk(0, [&](std::uint64_t, std::string_view key, const Meta&) {
+    if (!pattern_matches(tx, pattern, key))
       return true;
     found.push_back(Reply::bulk(std::string(key)));
     fits = budget.take(key.size());
@@ -39,25 +38,25 @@ Reply keys(ReadContext& context, const RedisCommand& command) {
   return Reply::array(std::move(found));
 }
 
-Reply random_key(ReadContext& context, const RedisCommand&) {
+Reply random_key(Transaction& tx, const RedisCommand&) {
   auto chosen = Reply::nil();
   const auto take_first = [&](std::uint64_t, std::string_view key, const Meta&) {
     chosen = Reply::bulk(std::string(key));
     return false;
   };
-  context.keys.walk(context.seed, take_first);
+  tx.walk(tx.random(), take_first);
   if (chosen.type == Reply::Type::nil)
-    context.keys.walk(0, take_first);
+    tx.walk(0, take_first);
   return chosen;
 }
 
-Reply dbsize(ReadContext& context, const RedisCommand&) {
-  return Reply::of(static_cast<std::int64_t>(context.keys.key_count()));
+Reply dbsize(Transaction& tx, const RedisCommand&) {
+  return Reply::of(static_cast<std::int64_t>(tx.key_count()));
 }
 
-Reply time(ReadContext& context, const RedisCommand&) {
-  return Reply::array({Reply::bulk(std::to_string(context.now_ms / 1000)),
-                       Reply::bulk(std::to_string(context.now_ms % 1000 * 1000))});
+Reply time(Transaction& tx, const RedisCommand&) {
+  return Reply::array({Reply::bulk(std::to_string(tx.now_ms() / 1000)),
+                       Reply::bulk(std::to_string(tx.now_ms() % 1000 * 1000))});
 }
 
 }  // namespace
@@ -74,6 +73,8 @@ std::string_view type_name(ValueType type) {
       return "set";
     case ValueType::zset:
       return "zset";
+    case ValueType::stream:
+      return "stream";
   }
   return "unknown";
 }
@@ -95,7 +96,7 @@ std::span<const CommandSpec> key_read_commands() {
        .arguments = "key:key*",
        .key_flags = "RO",
        .tips = "request_policy:multi_shard response_policy:agg_sum",
-       .read = exists},
+       .handler = exists},
       {.name = "touch",
        .arity = -2,
        .place = CommandPlace::read,
@@ -111,7 +112,7 @@ std::span<const CommandSpec> key_read_commands() {
        .arguments = "key:key*",
        .key_flags = "RO",
        .tips = "request_policy:multi_shard response_policy:agg_sum",
-       .read = exists},
+       .handler = exists},
       {.name = "type",
        .arity = 2,
        .place = CommandPlace::read,
@@ -126,7 +127,7 @@ std::span<const CommandSpec> key_read_commands() {
        .complexity = "O(1)",
        .arguments = "key:key",
        .key_flags = "RO",
-       .read = type},
+       .handler = type},
       {.name = "keys",
        .arity = 2,
        .place = CommandPlace::read,
@@ -138,7 +139,7 @@ std::span<const CommandSpec> key_read_commands() {
        .complexity = "O(N) with N the number of keys in the database",
        .arguments = "pattern:pattern",
        .tips = "request_policy:all_shards nondeterministic_output_order",
-       .read = keys},
+       .handler = keys},
       {.name = "scan",
        .arity = -2,
        .place = CommandPlace::read,
@@ -150,7 +151,7 @@ std::span<const CommandSpec> key_read_commands() {
        .complexity = "O(1) for each call, O(N) for a whole walk with N the number of keys",
        .arguments = "cursor:integer pattern:pattern?=MATCH count:integer?=COUNT type:string?=TYPE@6.0.0",
        .tips = "nondeterministic_output request_policy:special",
-       .read = scan},
+       .handler = scan},
       {.name = "randomkey",
        .arity = 1,
        .place = CommandPlace::read,
@@ -161,7 +162,7 @@ std::span<const CommandSpec> key_read_commands() {
        .group = "generic",
        .complexity = "O(1)",
        .tips = "request_policy:all_shards nondeterministic_output",
-       .read = random_key},
+       .handler = random_key},
       {.name = "object",
        .arity = -2,
        .place = CommandPlace::read,
@@ -171,7 +172,7 @@ std::span<const CommandSpec> key_read_commands() {
        .group = "generic",
        .complexity = "Depends on the subcommand",
        .has_subcommands = true,
-       .read = object},
+       .handler = object},
       {.name = "dbsize",
        .arity = 1,
        .place = CommandPlace::read,
@@ -182,7 +183,7 @@ std::span<const CommandSpec> key_read_commands() {
        .group = "server",
        .complexity = "O(1)",
        .tips = "request_policy:all_shards response_policy:agg_sum",
-       .read = dbsize},
+       .handler = dbsize},
       {.name = "time",
        .arity = 1,
        .place = CommandPlace::read,
@@ -193,7 +194,7 @@ std::span<const CommandSpec> key_read_commands() {
        .group = "server",
        .complexity = "O(1)",
        .tips = "nondeterministic_output",
-       .read = time},
+       .handler = time},
   };
   return kCommands;
 }

@@ -1,79 +1,86 @@
 // Commands that remove, move or copy whole keys of any type.
 
-#include <limits>
-
+#include "statemachine/commands/common/arguments.hpp"
 #include "statemachine/commands/common/handler.hpp"
 #include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 namespace {
 
-Reply del(ApplyContext& context, const RedisCommand& command) {
+Reply del(Transaction& tx, const RedisCommand& command) {
   std::int64_t removed = 0;
-  for (std::size_t i = 1; i < command.args.size(); ++i)
-    removed += context.keys.erase(command.args[i].view()) ? 1 : 0;
+  for (const auto& key : std::span(command.args).subspan(1)) {
+    if (!tx.erase(key.view()))
+      continue;
+    tx.notify(EventClass::generic, "del", key.view());
+    ++removed;
+  }
   return Reply::of(removed);
 }
 
-Reply rename(ApplyContext& context, const RedisCommand& command) {
+Reply rename(Transaction& tx, const RedisCommand& command) {
   const auto from = command.args[1].view();
   const auto to = command.args[2].view();
-  auto record = context.keys.get(from);
-  if (!record)
+  if (!tx.meta(from))
     return errors::no_such_key();
   if (from != to) {
-    context.keys.erase(from);
-    context.keys.put(to, std::move(*record));
+    tx.rename(from, to);
+    tx.notify(EventClass::generic, "rename_from", from);
+    tx.notify(EventClass::generic, "rename_to", to);
   }
   return Reply::ok();
 }
 
-Reply renamenx(ApplyContext& context, const RedisCommand& command) {
-  if (!context.keys.meta(command.args[1].view()))
+Reply renamenx(Transaction& tx, const RedisCommand& command) {
+  if (!tx.meta(command.args[1].view()))
     return errors::no_such_key();
-  if (context.keys.meta(command.args[2].view()))
+  if (tx.meta(command.args[2].view()))
     return Reply::of(0);
-  rename(context, command);
+  rename(tx, command);
   return Reply::of(1);
 }
 
-/// There is one database, number 0.
-Reply copy(ApplyContext& context, const RedisCommand& command) {
-  const auto& args = command.args;
+Reply copy(Transaction& tx, const RedisCommand& command) {
   bool replace = false;
-  for (std::size_t i = 3; i < args.size(); ++i) {
-    if (is_word(args[i].view(), "replace")) {
+  const auto here = tx.database();
+  auto there = here;
+  for (Arguments args(command, 3); !args.done();) {
+    if (args.take("replace"))
       replace = true;
-    } else if (is_word(args[i].view(), "db") && i + 1 < args.size()) {
-      const auto number = parse_integer(args[++i].view());
-      if (!number)
-        return errors::not_an_integer();
-      if (*number > std::numeric_limits<std::int32_t>::max() ||
-          *number < std::numeric_limits<std::int32_t>::min())
-        return Reply::error("ERR value is out of range, value must between -2147483648 and 2147483647");
-      if (*number != 0)
-        return Reply::error("ERR DB index is out of range");
-    } else {
-      return errors::syntax();
-    }
+    else if (args.take("db", 1))
+      there = to_database(args.next());
+    else
+      fail_syntax();
+    if (there != 0 && tx.feature_level() < kFeatureLevel3)
+      fail("ERR DB index is out of range");
   }
-  const auto from = args[1].view();
-  const auto to = args[2].view();
-  if (from == to)
+  const auto from = command.args[1].view();
+  const auto to = command.args[2].view();
+  if (from == to && there == here)
     return Reply::error("ERR source and destination objects are the same");
-  auto record = context.keys.get(from);
-  if (!record || (!replace && context.keys.meta(to)))
+  if (!tx.meta(from) || (!replace && InDatabase(tx, there)->meta(to)))
     return Reply::of(0);
-  context.keys.put(to, std::move(*record));
+  tx.copy(from, there, to);
+  InDatabase(tx, there)->notify(EventClass::generic, "copy_to", to);
   return Reply::of(1);
 }
 
-Reply flush(ApplyContext& context, const RedisCommand& command) {
+void check_flush_options(const RedisCommand& command) {
   const auto& args = command.args;
   if (args.size() > 2 ||
       (args.size() == 2 && !is_word(args[1].view(), "sync") && !is_word(args[1].view(), "async")))
-    return errors::syntax();
-  context.keys.erase_all();
+    fail_syntax();
+}
+
+Reply flushall(Transaction& tx, const RedisCommand& command) {
+  check_flush_options(command);
+  tx.flush_all();
+  return Reply::ok();
+}
+
+Reply flushdb(Transaction& tx, const RedisCommand& command) {
+  check_flush_options(command);
+  tx.flush_database();
   return Reply::ok();
 }
 
@@ -96,7 +103,7 @@ std::span<const CommandSpec> key_write_commands() {
        .arguments = "key:key*",
        .key_flags = "RM delete",
        .tips = "request_policy:multi_shard response_policy:agg_sum",
-       .write = del},
+       .handler = del},
       {.name = "unlink",
        .arity = -2,
        .place = CommandPlace::write,
@@ -112,7 +119,7 @@ std::span<const CommandSpec> key_write_commands() {
        .arguments = "key:key*",
        .key_flags = "RM delete",
        .tips = "request_policy:multi_shard response_policy:agg_sum",
-       .write = del},
+       .handler = del},
       {.name = "rename",
        .arity = 3,
        .place = CommandPlace::write,
@@ -127,7 +134,7 @@ std::span<const CommandSpec> key_write_commands() {
        .complexity = "O(1)",
        .arguments = "key:key newkey#1:key",
        .key_flags = "RW access delete;OW update",
-       .write = rename},
+       .handler = rename},
       {.name = "renamenx",
        .arity = 3,
        .place = CommandPlace::write,
@@ -142,7 +149,7 @@ std::span<const CommandSpec> key_write_commands() {
        .complexity = "O(1)",
        .arguments = "key:key newkey#1:key",
        .key_flags = "RW access delete;OW insert",
-       .write = renamenx},
+       .handler = renamenx},
       {.name = "copy",
        .arity = -3,
        .place = CommandPlace::write,
@@ -154,34 +161,34 @@ std::span<const CommandSpec> key_write_commands() {
        .summary = "Copies the value of one key to another.",
        .since = "6.2.0",
        .group = "generic",
-       .complexity = "O(1) for strings",
+       .complexity = "O(N) with N the size of the value",
        .arguments = "source:key destination#1:key destination-db:integer?=DB replace?=REPLACE",
        .key_flags = "RO access;OW update",
-       .write = copy},
+       .handler = copy},
       {.name = "flushall",
        .arity = -1,
        .place = CommandPlace::write,
        .flags = kFlagWrite,
        .categories = "@keyspace @write @slow @dangerous",
-       .summary = "Removes all keys.",
+       .summary = "Removes all keys of all databases.",
        .since = "1.0.0",
        .group = "server",
        .complexity = "O(N) with N the number of keys",
        .arguments = "async:oneof?[async=ASYNC@4.0.0 sync=SYNC@6.2.0]",
        .tips = "request_policy:all_shards response_policy:all_succeeded",
-       .write = flush},
+       .handler = flushall},
       {.name = "flushdb",
        .arity = -1,
        .place = CommandPlace::write,
        .flags = kFlagWrite,
        .categories = "@keyspace @write @slow @dangerous",
-       .summary = "Removes all keys of the database; there is only one.",
+       .summary = "Removes all keys of the selected database.",
        .since = "1.0.0",
        .group = "server",
        .complexity = "O(N) with N the number of keys",
        .arguments = "async:oneof?[async=ASYNC@4.0.0 sync=SYNC@6.2.0]",
        .tips = "request_policy:all_shards response_policy:all_succeeded",
-       .write = flush},
+       .handler = flushdb},
   };
   return kCommands;
 }

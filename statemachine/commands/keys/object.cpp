@@ -40,7 +40,7 @@ Reply help() {
 
 }  // namespace
 
-Reply object(ReadContext& context, const RedisCommand& command) {
+Reply object(Transaction& tx, const RedisCommand& command) {
   const auto& args = command.args;
   const auto sub = lower(args[1].view());
   if (sub == "help")
@@ -49,7 +49,7 @@ Reply object(ReadContext& context, const RedisCommand& command) {
     return Reply::error("ERR unknown subcommand '" + args[1].str() + "'. Try OBJECT HELP.");
   if (args.size() != 3)
     return errors::wrong_arity("object|" + sub);
-  const auto record = context.keys.get(args[2].view());
+  const auto record = tx.get(args[2].view());
   if (!record)
     return Reply::nil();
   if (sub == "encoding")
@@ -57,8 +57,8 @@ Reply object(ReadContext& context, const RedisCommand& command) {
   if (sub == "refcount")
     return Reply::of(1);
   if (sub == "idletime")
-    return Reply::of(static_cast<std::int64_t>(
-        (context.now_ms - std::min(context.now_ms, record->meta.written_ms)) / 1000));
+    return Reply::of(
+        static_cast<std::int64_t>((tx.now_ms() - std::min(tx.now_ms(), record->meta.written_ms)) / 1000));
   return Reply::error(
       "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when "
       "switching "

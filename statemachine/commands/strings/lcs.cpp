@@ -114,10 +114,10 @@ std::optional<Reply> parse(const RedisCommand& command, Options& options) {
 
 }  // namespace
 
-Reply lcs(ReadContext& context, const RedisCommand& command) {
+Reply lcs(Transaction& tx, const RedisCommand& command) {
   Bytes values[2];
   for (std::size_t i = 0; i < 2; ++i) {
-    const auto record = context.keys.get(command.args[i + 1].view());
+    const auto record = tx.get(command.args[i + 1].view());
     if (!record)
       continue;
     if (record->meta.type != ValueType::string)

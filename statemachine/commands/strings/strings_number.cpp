@@ -11,15 +11,15 @@
 namespace kiwi {
 namespace {
 
-void put_changed(ApplyContext& context, std::string_view key, Record record, StringEncoding encoding,
+void put_changed(Transaction& tx, std::string_view key, Record record, StringEncoding encoding,
                  std::string value) {
   record.meta.encoding = encoding;
   record.payload = Bytes(std::move(value));
-  context.keys.put(key, std::move(record));
+  tx.put(key, std::move(record));
 }
 
-Reply add(ApplyContext& context, std::string_view key, std::int64_t delta) {
-  auto record = context.keys.get(key);
+Reply add(Transaction& tx, std::string_view key, std::int64_t delta) {
+  auto record = tx.get(key);
   std::int64_t value = 0;
   if (record) {
     if (record->meta.type != ValueType::string)
@@ -31,32 +31,28 @@ Reply add(ApplyContext& context, std::string_view key, std::int64_t delta) {
   }
   if (__builtin_add_overflow(value, delta, &value))
     return Reply::error("ERR increment or decrement would overflow");
-  put_changed(context, key, record.value_or(Record{}), StringEncoding::automatic, std::to_string(value));
+  put_changed(tx, key, record.value_or(Record{}), StringEncoding::automatic, std::to_string(value));
   return Reply::of(value);
 }
 
-Reply incr(ApplyContext& context, const RedisCommand& command) {
-  return add(context, command.args[1].view(), 1);
-}
-Reply decr(ApplyContext& context, const RedisCommand& command) {
-  return add(context, command.args[1].view(), -1);
-}
-Reply incrby(ApplyContext& context, const RedisCommand& command) {
+Reply incr(Transaction& tx, const RedisCommand& command) { return add(tx, command.args[1].view(), 1); }
+Reply decr(Transaction& tx, const RedisCommand& command) { return add(tx, command.args[1].view(), -1); }
+Reply incrby(Transaction& tx, const RedisCommand& command) {
   const auto delta = parse_integer(command.args[2].view());
-  return delta ? add(context, command.args[1].view(), *delta) : errors::not_an_integer();
+  return delta ? add(tx, command.args[1].view(), *delta) : errors::not_an_integer();
 }
-Reply decrby(ApplyContext& context, const RedisCommand& command) {
+Reply decrby(Transaction& tx, const RedisCommand& command) {
   const auto delta = parse_integer(command.args[2].view());
   if (!delta)
     return errors::not_an_integer();
   if (*delta == std::numeric_limits<std::int64_t>::min())
     return Reply::error("ERR decrement would overflow");
-  return add(context, command.args[1].view(), -*delta);
+  return add(tx, command.args[1].view(), -*delta);
 }
 
-Reply incrbyfloat(ApplyContext& context, const RedisCommand& command) {
+Reply incrbyfloat(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
-  auto record = context.keys.get(key);
+  auto record = tx.get(key);
   if (record && record->meta.type != ValueType::string)
     return errors::wrong_type();
   const auto value = record ? parse_float(record->payload.view()) : 0.0L;
@@ -67,14 +63,14 @@ Reply incrbyfloat(ApplyContext& context, const RedisCommand& command) {
   if (std::isnan(sum) || std::isinf(sum))
     return Reply::error("ERR increment would produce NaN or Infinity");
   auto text = format_float(sum);
-  put_changed(context, key, record.value_or(Record{}), StringEncoding::text, text);
+  put_changed(tx, key, record.value_or(Record{}), StringEncoding::text, text);
   return Reply::bulk(std::move(text));
 }
 
-Reply append(ApplyContext& context, const RedisCommand& command) {
+Reply append(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
   const auto tail = command.args[2].view();
-  auto record = context.keys.get(key);
+  auto record = tx.get(key);
   if (record && record->meta.type != ValueType::string)
     return errors::wrong_type();
   const auto encoding = record ? StringEncoding::raw : StringEncoding::automatic;
@@ -87,11 +83,11 @@ Reply append(ApplyContext& context, const RedisCommand& command) {
     value.append(record->payload.view());
   value.append(tail);
   const auto size = static_cast<std::int64_t>(value.size());
-  put_changed(context, key, record.value_or(Record{}), encoding, std::move(value));
+  put_changed(tx, key, record.value_or(Record{}), encoding, std::move(value));
   return Reply::of(size);
 }
 
-Reply setrange(ApplyContext& context, const RedisCommand& command) {
+Reply setrange(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
   const auto part = command.args[3].view();
   const auto offset = parse_integer(command.args[2].view());
@@ -99,7 +95,7 @@ Reply setrange(ApplyContext& context, const RedisCommand& command) {
     return errors::not_an_integer();
   if (*offset < 0)
     return Reply::error("ERR offset is out of range");
-  auto record = context.keys.get(key);
+  auto record = tx.get(key);
   if (record && record->meta.type != ValueType::string)
     return errors::wrong_type();
   const auto old_bytes = record ? record->payload.size() : 0;
@@ -112,7 +108,7 @@ Reply setrange(ApplyContext& context, const RedisCommand& command) {
   value.resize(std::max<std::size_t>(value.size(), begin + part.size()), '\0');
   value.replace(begin, part.size(), part);
   const auto size = static_cast<std::int64_t>(value.size());
-  put_changed(context, key, record.value_or(Record{}), StringEncoding::raw, std::move(value));
+  put_changed(tx, key, record.value_or(Record{}), StringEncoding::raw, std::move(value));
   return Reply::of(size);
 }
 
@@ -134,7 +130,7 @@ std::span<const CommandSpec> number_commands() {
        .complexity = "O(1)",
        .arguments = "key:key",
        .key_flags = "RW access update",
-       .write = incr},
+       .handler = incr},
       {.name = "decr",
        .arity = 2,
        .place = CommandPlace::write,
@@ -149,7 +145,7 @@ std::span<const CommandSpec> number_commands() {
        .complexity = "O(1)",
        .arguments = "key:key",
        .key_flags = "RW access update",
-       .write = decr},
+       .handler = decr},
       {.name = "incrby",
        .arity = 3,
        .place = CommandPlace::write,
@@ -164,7 +160,7 @@ std::span<const CommandSpec> number_commands() {
        .complexity = "O(1)",
        .arguments = "key:key increment:integer",
        .key_flags = "RW access update",
-       .write = incrby},
+       .handler = incrby},
       {.name = "decrby",
        .arity = 3,
        .place = CommandPlace::write,
@@ -179,7 +175,7 @@ std::span<const CommandSpec> number_commands() {
        .complexity = "O(1)",
        .arguments = "key:key decrement:integer",
        .key_flags = "RW access update",
-       .write = decrby},
+       .handler = decrby},
       {.name = "incrbyfloat",
        .arity = 3,
        .place = CommandPlace::write,
@@ -194,7 +190,7 @@ std::span<const CommandSpec> number_commands() {
        .complexity = "O(1)",
        .arguments = "key:key increment:double",
        .key_flags = "RW access update",
-       .write = incrbyfloat},
+       .handler = incrbyfloat},
       {.name = "append",
        .arity = 3,
        .place = CommandPlace::write,
@@ -209,7 +205,7 @@ std::span<const CommandSpec> number_commands() {
        .complexity = "O(N) with N the length of the resulting string",
        .arguments = "key:key value:string",
        .key_flags = "RW insert",
-       .write = append},
+       .handler = append},
       {.name = "setrange",
        .arity = 4,
        .place = CommandPlace::write,
@@ -224,7 +220,7 @@ std::span<const CommandSpec> number_commands() {
        .complexity = "O(N) with N the length of the resulting string",
        .arguments = "key:key offset:integer value:string",
        .key_flags = "RW update",
-       .write = setrange},
+       .handler = setrange},
   };
   return kCommands;
 }

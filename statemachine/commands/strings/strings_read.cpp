@@ -10,8 +10,8 @@
 namespace kiwi {
 namespace {
 
-Reply get(ReadContext& context, const RedisCommand& command) {
-  const auto record = context.keys.get(command.args[1].view());
+Reply get(Transaction& tx, const RedisCommand& command) {
+  const auto record = tx.get(command.args[1].view());
   if (!record)
     return Reply::nil();
   if (record->meta.type != ValueType::string)
@@ -19,12 +19,12 @@ Reply get(ReadContext& context, const RedisCommand& command) {
   return Reply::bulk(record->payload);
 }
 
-Reply mget(ReadContext& context, const RedisCommand& command) {
+Reply mget(Transaction& tx, const RedisCommand& command) {
   std::vector<Reply> values;
   values.reserve(command.args.size() - 1);
   ReplyBudget budget;
   for (std::size_t i = 1; i < command.args.size(); ++i) {
-    const auto record = context.keys.get(command.args[i].view());
+    const auto record = tx.get(command.args[i].view());
     const bool is_string = record && record->meta.type == ValueType::string;
     values.push_back(is_string ? Reply::bulk(record->payload) : Reply::nil());
     if (!budget.take(values.back().text.size()))
@@ -33,8 +33,8 @@ Reply mget(ReadContext& context, const RedisCommand& command) {
   return Reply::array(std::move(values));
 }
 
-Reply strlen(ReadContext& context, const RedisCommand& command) {
-  const auto meta = context.keys.meta(command.args[1].view());
+Reply strlen(Transaction& tx, const RedisCommand& command) {
+  const auto meta = tx.meta(command.args[1].view());
   if (!meta)
     return Reply::of(0);
   if (meta->type != ValueType::string)
@@ -42,12 +42,12 @@ Reply strlen(ReadContext& context, const RedisCommand& command) {
   return Reply::of(static_cast<std::int64_t>(meta->payload_bytes));
 }
 
-Reply getrange(ReadContext& context, const RedisCommand& command) {
+Reply getrange(Transaction& tx, const RedisCommand& command) {
   auto start = parse_integer(command.args[2].view());
   auto end = parse_integer(command.args[3].view());
   if (!start || !end)
     return errors::not_an_integer();
-  const auto record = context.keys.get(command.args[1].view());
+  const auto record = tx.get(command.args[1].view());
   if (!record)
     return Reply::bulk(Bytes());
   if (record->meta.type != ValueType::string)
@@ -83,7 +83,7 @@ std::span<const CommandSpec> string_read_commands() {
        .complexity = "O(1)",
        .arguments = "key:key",
        .key_flags = "RO access",
-       .read = get},
+       .handler = get},
       {.name = "mget",
        .arity = -2,
        .place = CommandPlace::read,
@@ -99,7 +99,7 @@ std::span<const CommandSpec> string_read_commands() {
        .arguments = "key:key*",
        .key_flags = "RO access",
        .tips = "request_policy:multi_shard",
-       .read = mget},
+       .handler = mget},
       {.name = "strlen",
        .arity = 2,
        .place = CommandPlace::read,
@@ -114,7 +114,7 @@ std::span<const CommandSpec> string_read_commands() {
        .complexity = "O(1)",
        .arguments = "key:key",
        .key_flags = "RO",
-       .read = strlen},
+       .handler = strlen},
       {.name = "getrange",
        .arity = 4,
        .place = CommandPlace::read,
@@ -129,7 +129,7 @@ std::span<const CommandSpec> string_read_commands() {
        .complexity = "O(N) with N the length of the stored string",
        .arguments = "key:key start:integer end:integer",
        .key_flags = "RO access",
-       .read = getrange},
+       .handler = getrange},
       {.name = "substr",
        .arity = 4,
        .place = CommandPlace::read,
@@ -146,7 +146,7 @@ std::span<const CommandSpec> string_read_commands() {
        .key_flags = "RO access",
        .deprecated_since = "2.0.0",
        .replaced_by = "`GETRANGE`",
-       .read = getrange},
+       .handler = getrange},
       {.name = "lcs",
        .arity = -3,
        .place = CommandPlace::read,
@@ -161,7 +161,7 @@ std::span<const CommandSpec> string_read_commands() {
        .complexity = "O(N*M) with N and M the lengths of the two strings",
        .arguments = "key1:key key2:key len?=LEN idx?=IDX len:integer?=MINMATCHLEN withmatchlen?=WITHMATCHLEN",
        .key_flags = "RO access",
-       .read = lcs},
+       .handler = lcs},
   };
   return kCommands;
 }

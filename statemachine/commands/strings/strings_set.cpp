@@ -47,13 +47,13 @@ std::optional<SetOptions> parse_set_options(const RedisCommand& command) {
   return options;
 }
 
-Reply set(ApplyContext& context, const RedisCommand& command) {
+Reply set(Transaction& tx, const RedisCommand& command) {
   const auto options = parse_set_options(command);
   if (!options)
     return errors::syntax();
   std::uint64_t deadline_ms = 0;
   if (options->expiry) {
-    auto parsed = parse_deadline(options->amount, *options->expiry, context.now_ms, command.args[0].view());
+    auto parsed = parse_deadline(options->amount, *options->expiry, tx.now_ms(), command.args[0].view());
     if (parsed.error)
       return *parsed.error;
     deadline_ms = parsed.deadline_ms;
@@ -62,63 +62,63 @@ Reply set(ApplyContext& context, const RedisCommand& command) {
   Reply old = Reply::nil();
   std::optional<Meta> meta;
   if (options->get) {
-    if (const auto record = context.keys.get(key)) {
+    if (const auto record = tx.get(key)) {
       if (record->meta.type != ValueType::string)
         return errors::wrong_type();
       meta = record->meta;
       old = Reply::bulk(record->payload);
     }
   } else if (options->only_if_missing || options->only_if_there || options->keep_ttl) {
-    meta = context.keys.meta(key);
+    meta = tx.meta(key);
   }
   if ((options->only_if_missing && meta) || (options->only_if_there && !meta))
     return old;
   if (options->keep_ttl && meta)
     deadline_ms = meta->expire_at_ms;
-  context.keys.put(key, string_record(command.args[2], deadline_ms));
+  tx.put(key, string_record(command.args[2], deadline_ms));
   return options->get ? old : Reply::ok();
 }
 
-Reply setnx(ApplyContext& context, const RedisCommand& command) {
+Reply setnx(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
-  if (context.keys.meta(key))
+  if (tx.meta(key))
     return Reply::of(0);
-  context.keys.put(key, string_record(command.args[2]));
+  tx.put(key, string_record(command.args[2]));
   return Reply::of(1);
 }
 
-Reply set_with_ttl(ApplyContext& context, const RedisCommand& command, TimeUnit unit) {
-  auto parsed = parse_deadline(command.args[2].view(), {unit, false}, context.now_ms, command.args[0].view());
+Reply set_with_ttl(Transaction& tx, const RedisCommand& command, TimeUnit unit) {
+  auto parsed = parse_deadline(command.args[2].view(), {unit, false}, tx.now_ms(), command.args[0].view());
   if (parsed.error)
     return *parsed.error;
-  context.keys.put(command.args[1].view(), string_record(command.args[3], parsed.deadline_ms));
+  tx.put(command.args[1].view(), string_record(command.args[3], parsed.deadline_ms));
   return Reply::ok();
 }
 
-Reply setex(ApplyContext& context, const RedisCommand& command) {
-  return set_with_ttl(context, command, TimeUnit::seconds);
+Reply setex(Transaction& tx, const RedisCommand& command) {
+  return set_with_ttl(tx, command, TimeUnit::seconds);
 }
-Reply psetex(ApplyContext& context, const RedisCommand& command) {
-  return set_with_ttl(context, command, TimeUnit::milliseconds);
+Reply psetex(Transaction& tx, const RedisCommand& command) {
+  return set_with_ttl(tx, command, TimeUnit::milliseconds);
 }
 
-Reply getset(ApplyContext& context, const RedisCommand& command) {
+Reply getset(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
-  const auto old = context.keys.get(key);
+  const auto old = tx.get(key);
   if (old && old->meta.type != ValueType::string)
     return errors::wrong_type();
-  context.keys.put(key, string_record(command.args[2]));
+  tx.put(key, string_record(command.args[2]));
   return old ? Reply::bulk(old->payload) : Reply::nil();
 }
 
-Reply getdel(ApplyContext& context, const RedisCommand& command) {
+Reply getdel(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
-  const auto old = context.keys.get(key);
+  const auto old = tx.get(key);
   if (!old)
     return Reply::nil();
   if (old->meta.type != ValueType::string)
     return errors::wrong_type();
-  context.keys.erase(key);
+  tx.erase(key);
   return Reply::bulk(old->payload);
 }
 
@@ -147,12 +147,12 @@ std::optional<GetexOptions> parse_getex_options(const RedisCommand& command) {
   return options;
 }
 
-Reply getex(ApplyContext& context, const RedisCommand& command) {
+Reply getex(Transaction& tx, const RedisCommand& command) {
   const auto options = parse_getex_options(command);
   if (!options)
     return errors::syntax();
   const auto key = command.args[1].view();
-  auto record = context.keys.get(key);
+  auto record = tx.get(key);
   if (!record)
     return Reply::nil();
   if (record->meta.type != ValueType::string)
@@ -160,39 +160,39 @@ Reply getex(ApplyContext& context, const RedisCommand& command) {
   auto reply = Reply::bulk(record->payload);
   std::uint64_t deadline_ms = 0;
   if (options->expiry) {
-    auto parsed = parse_deadline(options->amount, *options->expiry, context.now_ms, command.args[0].view());
+    auto parsed = parse_deadline(options->amount, *options->expiry, tx.now_ms(), command.args[0].view());
     if (parsed.error)
       return *parsed.error;
     deadline_ms = parsed.deadline_ms;
   }
   if (options->expiry || (options->persist && record->meta.expire_at_ms != 0)) {
     record->meta.expire_at_ms = deadline_ms;
-    context.keys.put(key, std::move(*record));
+    tx.put(key, std::move(*record));
   }
   return reply;
 }
 
 bool whole_pairs(const RedisCommand& command) { return command.args.size() % 2 == 1; }
 
-void put_pairs(ApplyContext& context, const RedisCommand& command) {
+void put_pairs(Transaction& tx, const RedisCommand& command) {
   for (std::size_t i = 1; i < command.args.size(); i += 2)
-    context.keys.put(command.args[i].view(), string_record(command.args[i + 1]));
+    tx.put(command.args[i].view(), string_record(command.args[i + 1]));
 }
 
-Reply mset(ApplyContext& context, const RedisCommand& command) {
+Reply mset(Transaction& tx, const RedisCommand& command) {
   if (!whole_pairs(command))
     return errors::wrong_arity(command.args[0].view());
-  put_pairs(context, command);
+  put_pairs(tx, command);
   return Reply::ok();
 }
 
-Reply msetnx(ApplyContext& context, const RedisCommand& command) {
+Reply msetnx(Transaction& tx, const RedisCommand& command) {
   if (!whole_pairs(command))
     return errors::wrong_arity(command.args[0].view());
   for (std::size_t i = 1; i < command.args.size(); i += 2)
-    if (context.keys.meta(command.args[i].view()))
+    if (tx.meta(command.args[i].view()))
       return Reply::of(0);
-  put_pairs(context, command);
+  put_pairs(tx, command);
   return Reply::of(1);
 }
 
@@ -217,7 +217,7 @@ std::span<const CommandSpec> string_write_commands() {
                     "unix-time-seconds:unix-time=EXAT@6.2.0 unix-time-milliseconds:unix-time=PXAT@6.2.0 "
                     "keepttl=KEEPTTL@6.0.0]",
        .key_flags = "RW access update variable_flags",
-       .write = set},
+       .handler = set},
       {.name = "setnx",
        .arity = 3,
        .place = CommandPlace::write,
@@ -232,7 +232,7 @@ std::span<const CommandSpec> string_write_commands() {
        .complexity = "O(1)",
        .arguments = "key:key value:string",
        .key_flags = "OW insert",
-       .write = setnx},
+       .handler = setnx},
       {.name = "setex",
        .arity = 4,
        .place = CommandPlace::write,
@@ -247,7 +247,7 @@ std::span<const CommandSpec> string_write_commands() {
        .complexity = "O(1)",
        .arguments = "key:key seconds:integer value:string",
        .key_flags = "OW update",
-       .write = setex},
+       .handler = setex},
       {.name = "psetex",
        .arity = 4,
        .place = CommandPlace::write,
@@ -262,7 +262,7 @@ std::span<const CommandSpec> string_write_commands() {
        .complexity = "O(1)",
        .arguments = "key:key milliseconds:integer value:string",
        .key_flags = "OW update",
-       .write = psetex},
+       .handler = psetex},
       {.name = "getset",
        .arity = 3,
        .place = CommandPlace::write,
@@ -279,7 +279,7 @@ std::span<const CommandSpec> string_write_commands() {
        .key_flags = "RW access update",
        .deprecated_since = "6.2.0",
        .replaced_by = "`SET` with the `GET` argument",
-       .write = getset},
+       .handler = getset},
       {.name = "getdel",
        .arity = 2,
        .place = CommandPlace::write,
@@ -294,7 +294,7 @@ std::span<const CommandSpec> string_write_commands() {
        .complexity = "O(1)",
        .arguments = "key:key",
        .key_flags = "RW access delete",
-       .write = getdel},
+       .handler = getdel},
       {.name = "getex",
        .arity = -2,
        .place = CommandPlace::write,
@@ -310,7 +310,7 @@ std::span<const CommandSpec> string_write_commands() {
        .arguments = "key:key expiration:oneof?[seconds:integer=EX milliseconds:integer=PX "
                     "unix-time-seconds:unix-time=EXAT unix-time-milliseconds:unix-time=PXAT persist=PERSIST]",
        .key_flags = "RW access update",
-       .write = getex},
+       .handler = getex},
       {.name = "mset",
        .arity = -3,
        .place = CommandPlace::write,
@@ -326,7 +326,7 @@ std::span<const CommandSpec> string_write_commands() {
        .arguments = "key_value:block*[key:key value:string]",
        .key_flags = "OW update",
        .tips = "request_policy:multi_shard response_policy:all_succeeded",
-       .write = mset},
+       .handler = mset},
       {.name = "msetnx",
        .arity = -3,
        .place = CommandPlace::write,
@@ -342,7 +342,7 @@ std::span<const CommandSpec> string_write_commands() {
        .arguments = "key_value:block*[key:key value:string]",
        .key_flags = "OW insert",
        .tips = "request_policy:multi_shard response_policy:agg_min",
-       .write = msetnx},
+       .handler = msetnx},
   };
   return kCommands;
 }

@@ -9,7 +9,6 @@ kiwi_test(statemachine_test
     engine/new_table_test.cpp
     redis/feature_level_test.cpp
     redis/open_test.cpp
-    engine/own_copy_test.cpp
     redis/prompt_test.cpp
     redis/queries_test.cpp
     random_history.cpp

@@ -63,6 +63,9 @@ std::string show(const Reply& reply) {
       return "(nil)";
     case Reply::Type::array:
     case Reply::Type::set:
+    case Reply::Type::pairs:
+    case Reply::Type::keyed:
+    case Reply::Type::push:
       return "[" + all() + "]";
     case Reply::Type::map:
       return "{" + all() + "}";

@@ -1,0 +1,20 @@
+#pragma once
+
+// The groups of state machine commands. Each is defined at the end of the file that has its handlers.
+
+#include <span>
+
+#include "statemachine/commands/common/command_spec.hpp"
+
+namespace kiwi {
+
+std::span<const CommandSpec> string_write_commands();
+std::span<const CommandSpec> string_read_commands();
+std::span<const CommandSpec> number_commands();
+std::span<const CommandSpec> key_write_commands();
+std::span<const CommandSpec> key_read_commands();
+std::span<const CommandSpec> expire_commands();
+std::span<const CommandSpec> database_commands();
+std::span<const CommandSpec> object_subcommands();
+
+}  // namespace kiwi

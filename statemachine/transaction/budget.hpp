@@ -1,0 +1,62 @@
+#pragma once
+
+// What one entry or query may cost. It counts logical work, never time or cache misses, so every replica
+// runs out at the same point. The limits and the prices are constants of the format.
+
+#include <cstdint>
+#include <exception>
+
+namespace kiwi {
+
+/// A step is about 25 ns on data in memory: one element visited or compared.
+inline constexpr std::uint64_t kMaxSteps = 1ull << 27;
+/// Of the reply, the changed rows and a command's own working memory together.
+inline constexpr std::uint64_t kMaxHeldBytes = 256ull << 20;
+/// To copy, hash or scan so many bytes is one step.
+inline constexpr std::uint64_t kBytesPerStep = 256;
+
+/// Undoes the whole entry. No handler catches it.
+struct OverBudget : std::exception {
+  explicit OverBudget(bool of_memory) : memory(of_memory) {}
+  const char* what() const noexcept override { return "over budget"; }
+  bool memory;  // else steps
+};
+
+class Budget {
+ public:
+  explicit Budget(std::uint64_t steps = kMaxSteps, std::uint64_t bytes = kMaxHeldBytes)
+      : steps_(steps), bytes_(bytes) {}
+
+  /// These throw OverBudget. Call them before the work is done or the memory is taken.
+  void work(std::uint64_t steps) {
+    if (steps > steps_)
+      throw OverBudget(false);
+    steps_ -= steps;
+  }
+  void work_on_bytes(std::uint64_t bytes) { work(1 + bytes / kBytesPerStep); }
+  /// Memory for `count` things of `bytes` each. The product may overflow.
+  void hold(std::uint64_t bytes, std::uint64_t count = 1) {
+    expect_bytes(bytes, count);
+    bytes_ -= bytes * count;
+  }
+  /// Fails as hold() would, and takes nothing.
+  void expect_bytes(std::uint64_t bytes, std::uint64_t count = 1) const {
+    std::uint64_t all = 0;
+    if (__builtin_mul_overflow(bytes, count, &all) || all > bytes_)
+      throw OverBudget(true);
+  }
+  /// Gives back what hold() took.
+  void release(std::uint64_t bytes) { bytes_ += bytes; }
+
+  /// After a rollback: as much is left as bytes_left() said before.
+  void restore_bytes(std::uint64_t bytes) { bytes_ = bytes; }
+
+  std::uint64_t steps_left() const { return steps_; }
+  std::uint64_t bytes_left() const { return bytes_; }
+
+ private:
+  std::uint64_t steps_;
+  std::uint64_t bytes_;
+};
+
+}  // namespace kiwi

@@ -1,0 +1,93 @@
+#pragma once
+
+// The value of a key that is kept in trees, while a command has it open. The transaction owns it, and writes
+// its record when the command ends.
+//
+//   payload:  page counts (engine/data_format.hpp) | le32 length | header | for each tree: le32 length | root
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "statemachine/engine/data_format.hpp"
+#include "statemachine/transaction/budget.hpp"
+#include "statemachine/transaction/tree.hpp"
+
+namespace kiwi {
+
+class Overlay;
+
+/// How many trees a value of this type has. Part of the format.
+constexpr std::size_t trees_of(data_format::ValueType type) {
+  if (type == data_format::ValueType::stream)
+    return 5;
+  return type == data_format::ValueType::zset ? 2 : 1;
+}
+
+/// The parts of a payload. The pages are windows into it.
+struct CollectionParts {
+  data_format::PageCounts pages;
+  std::string_view header;
+  std::vector<Page> roots;
+};
+/// Nothing: it is no payload of this type.
+std::optional<CollectionParts> parse_collection(data_format::ValueType type, const Bytes& payload);
+
+/// For a row of so many bytes that was just written. `replaced`: as Overlay::put() gives it.
+void charge_row(Budget& budget, std::uint64_t bytes, std::optional<std::uint64_t> replaced);
+
+class Collection final : private PageStore {
+ public:
+  /// With an empty payload: a new one of record.meta.type.
+  Collection(Overlay& rows, Budget& budget, std::uint8_t database, const data_format::Record& record);
+  Collection(const Collection&) = delete;
+  Collection& operator=(const Collection&) = delete;
+  ~Collection() override = default;
+
+  data_format::ValueType type() const { return meta_.type; }
+  /// Whether the key would exist if the command ended now. A hash, list, set or sorted set exists while it
+  /// has elements; a stream or chunked string while it has a header.
+  bool exists() const;
+  Tree& tree(std::size_t i = 0) { return trees_[i]; }
+  const Tree& tree(std::size_t i = 0) const { return trees_[i]; }
+  /// A few bytes for the type's own use; empty at first.
+  std::string_view header() const { return header_; }
+  void set_header(std::string header);
+  /// Gives the key an expiry time, or none (0), when the command ends.
+  void set_expiry(std::uint64_t expire_at_ms);
+  std::uint64_t pages() const { return pages_.in_use; }
+
+  // For the transaction
+  std::uint64_t version() const { return meta_.version; }
+  bool is_changed() const { return changed_; }
+  /// Its payload lies in `buffer`. From then on the collection counts as unchanged.
+  data_format::Record take_record(std::string& buffer);
+  /// Requires a new one. Takes all that `source` has, with pages of its own.
+  void copy_from(Collection& source);
+
+ private:
+  Page read_page(std::uint64_t number) override;
+  void write_page(std::uint64_t number, const Page& page) override;
+  std::uint64_t add_page(const Page& page) override;
+  void free_page(std::uint64_t number) override;
+  void changed() override { changed_ = true; }
+  void work(std::uint64_t steps) override { budget_.work(steps); }
+  void set_roots(std::vector<Page> roots);
+  void copy_below(const Page& page, Collection& source);
+  void store(std::uint64_t number, const Page& page, bool is_new);
+  data_format::PageId id_of(std::uint64_t number) const { return {keyspace_, meta_.version, number}; }
+
+  Overlay& rows_;
+  Budget& budget_;
+  data_format::KeyspaceId keyspace_;
+  data_format::Meta meta_;
+  data_format::PageCounts pages_;
+  std::string header_;
+  std::vector<Tree> trees_;
+  bool changed_ = false;
+};
+
+}  // namespace kiwi

@@ -1,0 +1,295 @@
+#include "statemachine/transaction/transaction.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+
+#include "statemachine/engine/overlay.hpp"
+
+namespace kiwi {
+namespace {
+
+constexpr std::uint64_t kLookupSteps = 8;
+constexpr std::uint64_t kOpenCollectionBytes = 512;
+constexpr std::size_t kMostArenaBytes = 64u << 10;
+
+}  // namespace
+
+Transaction::Transaction(Overlay& rows, Budget& budget, const Terms& terms)
+    : rows_(rows), budget_(budget), terms_(terms) {
+  terms_.now_ms = std::max(terms_.now_ms, rows_.state().clock_ms);
+  rows_.begin_transaction();
+}
+
+Transaction::~Transaction() = default;
+
+Reply Transaction::run(Reply (*handler)(Transaction&, const RedisCommand&), const RedisCommand& command) {
+  const auto savepoint = terms_.is_query ? std::nullopt : std::optional(rows_.savepoint());
+  const auto bytes_left = budget_.bytes_left();
+  const auto events = terms_.events == nullptr ? 0 : terms_.events->size();
+  const auto database = terms_.database;
+  const auto undo = [&] {
+    forget_collections();
+    if (savepoint)
+      rows_.roll_back(*savepoint);
+    if (terms_.events != nullptr)
+      terms_.events->resize(events);
+    budget_.restore_bytes(bytes_left);
+    terms_.database = database;
+  };
+  try {
+    auto reply = handler(*this, command);
+    finish_command();
+    if (savepoint)
+      rows_.release(*savepoint);
+    return reply;
+  } catch (const CommandError& error) {
+    undo();
+    return Reply::error(error.text);
+  } catch (const std::logic_error& bug) {
+    // The same on every replica. To stop would stop them all, and again at each restart.
+    undo();
+    return Reply::error(std::string("ERR internal error, the command had no effect: ") + bug.what());
+  } catch (...) {
+    undo();
+    throw;
+  }
+}
+
+void Transaction::require_entry() const {
+  if (terms_.is_query)
+    throw std::logic_error("a query changes nothing");
+}
+
+/// SplitMix64.
+std::uint64_t Transaction::random(std::uint64_t bound) {
+  auto x = terms_.seed += 0x9e3779b97f4a7c15ull;
+  x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9ull;
+  x = (x ^ (x >> 27)) * 0x94d049bb133111ebull;
+  x ^= x >> 31;
+  return bound == 0 ? x : x % bound;
+}
+
+void Transaction::swap_databases(std::uint8_t a, std::uint8_t b) {
+  require_entry();
+  finish_command();
+  rows_.swap_databases(a, b);
+}
+
+void Transaction::flush_database() {
+  require_entry();
+  finish_command();
+  if (terms_.feature_level < kFeatureLevel3)
+    return rows_.erase_all();
+  charge_row(budget_, 0, std::nullopt);
+  rows_.drop_keyspace(database());
+}
+
+void Transaction::flush_all() {
+  flush_database();
+  for (std::uint8_t each = 0; each < kDatabases; ++each) rows_.drop_keyspace(each);
+}
+
+std::uint64_t Transaction::key_count() const { return rows_.state().databases[database()].keys; }
+
+void Transaction::walk(std::uint64_t from_hash, const Visitor& visit) {
+  if (!terms_.is_query)
+    budget_.work(64 * kLookupSteps);
+  rows_.walk(database(), from_hash, [&](std::uint64_t hash, std::string_view key, const Meta& found) {
+    if (!terms_.is_query)  // KEYS takes as long as it needs, and holds up one node only
+      budget_.work(kLookupSteps + (key.size() + found.payload_bytes) / kBytesPerStep);
+    return !alive(found) || visit(hash, key, found);
+  });
+}
+
+bool Transaction::alive(const Meta& found) {
+  if (found.expire_at_ms == 0 || found.expire_at_ms > terms_.now_ms)
+    return true;
+  if (found.expire_at_ms > rows_.state().clock_ms)
+    needs_tick_ms_ = terms_.now_ms;
+  return false;
+}
+
+std::optional<Record> Transaction::find(std::string_view key, bool want_payload) {
+  auto record = rows_.find(database(), key, want_payload);
+  budget_.work(kLookupSteps +
+               (key.size() + (record && want_payload ? record->payload.size() : 0)) / kBytesPerStep);
+  if (record && !alive(record->meta))
+    record.reset();
+  ++(record ? hits_ : misses_);
+  return record;
+}
+
+std::optional<Meta> Transaction::meta(std::string_view key) {
+  settle(key, false);
+  const auto record = find(key, false);
+  return record ? std::optional(record->meta) : std::nullopt;
+}
+
+std::optional<Record> Transaction::get(std::string_view key) {
+  settle(key, false);
+  return find(key, true);
+}
+
+void Transaction::put_in(std::uint8_t to_database, std::string_view key, const Record& record) {
+  require_entry();
+  const auto replaced = rows_.put(to_database, key, record);
+  charge_row(budget_, record.payload.size(), replaced);
+  if (!replaced)
+    budget_.hold(key.size());
+}
+
+void Transaction::put(std::string_view key, const Record& record) {
+  settle(key, true);
+  put_in(database(), key, record);
+}
+
+bool Transaction::erase(std::string_view key) {
+  require_entry();
+  settle(key, true);
+  budget_.work(kLookupSteps + key.size() / kBytesPerStep);
+  budget_.hold(Overlay::kRowOverheadBytes + key.size());
+  const auto erased = rows_.erase(database(), key);
+  return erased && alive(*erased);
+}
+
+void Transaction::set_expiry(std::string_view key, std::uint64_t expire_at_ms) {
+  auto record = get(key);
+  if (!record)
+    throw std::logic_error("only a key that exists gets an expiry time");
+  record->meta.expire_at_ms = expire_at_ms;
+  put(key, *record);
+}
+
+void Transaction::rename(std::string_view from, std::string_view to) {
+  require_entry();
+  settle(from, true);
+  const auto record = get(from);
+  if (!record || from == to)
+    throw std::logic_error("only a key that exists gets another name");
+  rows_.erase(database(), from, Overlay::Pages::keep);
+  put(to, *record);
+}
+
+void Transaction::copy(std::string_view from, std::uint8_t to_database, std::string_view to) {
+  finish_command();
+  const auto record = get(from);
+  if (!record)
+    throw std::logic_error("only a key that exists is copied");
+  if (record->meta.version == 0)
+    return put_in(to_database, to, *record);
+  const auto copied = new_collection(to_database, record->meta.type);
+  copied->copy_from(*collection_of(database(), *record));
+  store({to_database, std::string(to)}, *copied);
+}
+
+std::unique_ptr<Collection> Transaction::collection_of(std::uint8_t of_database, const Record& record) {
+  const auto bytes = kOpenCollectionBytes + record.payload.size();
+  budget_.hold(bytes);
+  open_bytes_ += bytes;
+  return std::make_unique<Collection>(rows_, budget_, of_database, record);
+}
+
+std::unique_ptr<Collection> Transaction::new_collection(std::uint8_t of_database, ValueType type) {
+  const auto encoding = type == ValueType::string ? StringEncoding::chunked : StringEncoding::automatic;
+  return collection_of(of_database, {{.type = type, .encoding = encoding}, {}});
+}
+
+Collection& Transaction::open(std::string_view key, ValueType type) {
+  Name name(database(), key);
+  if (const auto found = open_.find(name); found != open_.end()) {
+    if (found->second->type() == type)
+      return *found->second;
+    if (found->second->exists())
+      throw CommandError(std::string(kWrongType));
+    settle(key, true);
+  }
+  const auto record = find(key, true);
+  if (record && (record->meta.type != type || !data_format::is_collection(record->meta)))
+    throw CommandError(std::string(kWrongType));
+  auto collection = record ? collection_of(database(), *record) : new_collection(database(), type);
+  return *open_.emplace(std::move(name), std::move(collection)).first->second;
+}
+
+Collection& Transaction::replace(std::string_view key, ValueType type) {
+  require_entry();
+  replacements_.push_back({Name(database(), key), new_collection(database(), type)});
+  return *replacements_.back().collection;
+}
+
+void Transaction::store(const Name& name, Collection& collection) {
+  require_entry();
+  const auto& [of_database, key] = name;
+  if (collection.exists() || collection.pages() != 0) {
+    std::string buffer;
+    put_in(of_database, key, collection.take_record(buffer));
+  }
+  if (collection.exists())
+    return;
+  // One that has freed its pages one by one leaves nothing to drop, whatever its old record says.
+  const auto stored = rows_.find(of_database, key, false);
+  const bool freed = collection.pages() == 0 && stored && stored->meta.version == collection.version();
+  rows_.erase(of_database, key, freed ? Overlay::Pages::keep : Overlay::Pages::drop);
+  if (stored && alive(stored->meta) && terms_.events != nullptr)
+    terms_.events->push_back({EventClass::generic, "del", of_database, key});
+}
+
+void Transaction::settle(std::string_view key, bool close) {
+  if (open_.empty())
+    return;
+  const auto found = open_.find(Name(database(), key));
+  if (found == open_.end())
+    return;
+  auto& collection = *found->second;
+  const bool removed = collection.is_changed() && !collection.exists();
+  if (collection.is_changed())
+    store(found->first, collection);
+  if (close || (removed && collection.pages() != 0)) {
+    closed_.push_back(std::move(found->second));
+    open_.erase(found);
+  }
+}
+
+void Transaction::finish_command() {
+  for (auto& [name, collection] : open_)
+    if (collection->is_changed())
+      store(name, *collection);
+  for (auto& [name, collection] : replacements_) store(name, *collection);
+  forget_collections();
+}
+
+void Transaction::forget_collections() {
+  open_.clear();
+  replacements_.clear();
+  closed_.clear();
+  budget_.release(std::exchange(open_bytes_, 0));
+}
+
+Reply Transaction::bulk(std::string_view text) {
+  budget_.hold(kReplyValueBytes + text.size());
+  budget_.work_on_bytes(text.size());
+  if (text.empty() || text.size() > kMostArenaBytes / 16)
+    return Reply::bulk(Bytes::copy_of(text));
+  if (arena_bytes_ - arena_used_ < text.size()) {
+    arena_bytes_ = std::clamp(4 * arena_bytes_, text.size(), kMostArenaBytes);
+    arena_ = std::make_shared_for_overwrite<char[]>(arena_bytes_);
+    arena_used_ = 0;
+  }
+  char* const begin = arena_.get() + arena_used_;
+  std::copy_n(text.data(), text.size(), begin);
+  arena_used_ += text.size();
+  return Reply::bulk(Bytes(std::shared_ptr<const void>(arena_, begin), {begin, text.size()}));
+}
+
+Reply Transaction::charged(Reply reply) {
+  budget_.hold(kReplyValueBytes + reply.text.size());
+  return reply;
+}
+
+void Transaction::expect_values(std::uint64_t count) const { budget_.expect_bytes(kReplyValueBytes, count); }
+
+void Transaction::notify(EventClass kind, std::string_view event, std::string_view key) {
+  if (terms_.events != nullptr)
+    terms_.events->push_back({kind, event, database(), std::string(key)});
+}
+
+}  // namespace kiwi

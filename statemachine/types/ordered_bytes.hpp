@@ -1,0 +1,30 @@
+#pragma once
+
+// Numbers as bytes that sort as the numbers do, for the keys and values of trees.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace kiwi {
+
+/// The lowest `bytes` bytes of `number`, most significant first.
+inline void append_big_endian(std::string& out, std::uint64_t number, std::size_t bytes = 8) {
+  for (auto i = bytes; i-- > 0;) out.push_back(static_cast<char>(number >> (8 * i)));
+}
+
+/// Of the first `bytes` bytes.
+inline std::uint64_t read_big_endian(std::string_view from, std::size_t bytes = 8) {
+  std::uint64_t number = 0;
+  for (const char c : from.substr(0, bytes)) number = number << 8 | static_cast<unsigned char>(c);
+  return number;
+}
+
+inline std::string big_endian(std::uint64_t number, std::size_t bytes = 8) {
+  std::string out;
+  append_big_endian(out, number, bytes);
+  return out;
+}
+
+}  // namespace kiwi
