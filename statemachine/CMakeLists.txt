@@ -34,6 +34,7 @@ kiwi_library(statemachine
     commands/common/sample.cpp
     commands/common/scan_options.cpp
     commands/common/text.cpp
+    commands/common/timeout.cpp
     commands/strings/lcs.cpp
     commands/strings/strings_number.cpp
     commands/strings/strings_read.cpp
