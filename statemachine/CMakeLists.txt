@@ -21,6 +21,8 @@ kiwi_library(statemachine
     types/hash.cpp
     types/member_key.cpp
     types/sorted_set.cpp
+    types/stream.cpp
+    types/stream_group.cpp
     types/string_value.cpp
     commands/command_arguments.cpp
     commands/command_docs.cpp
