@@ -41,6 +41,16 @@ kiwi_library(statemachine
     commands/strings/strings_number.cpp
     commands/strings/strings_read.cpp
     commands/strings/strings_set.cpp
+    commands/hashes/hashes_read.cpp
+    commands/hashes/hashes_write.cpp
+    commands/lists/list_ends.cpp
+    commands/lists/lists_blocking.cpp
+    commands/lists/lists_elements.cpp
+    commands/lists/lists_queue.cpp
+    commands/sets/integer_order.cpp
+    commands/sets/set_algebra.cpp
+    commands/sets/sets_combine.cpp
+    commands/sets/sets_members.cpp
     commands/keys/databases.cpp
     commands/keys/keys_expire.cpp
     commands/keys/keys_read.cpp

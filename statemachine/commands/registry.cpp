@@ -21,9 +21,22 @@ struct Group {
 
 std::vector<CommandSpec> declared_commands() {
   const Group groups[] = {
-      {command_rows::kConnection}, {command_rows::kNode}, {string_write_commands()},
-      {string_read_commands()},    {number_commands()},   {key_write_commands()},
-      {key_read_commands()},       {expire_commands()},   {database_commands(), kFeatureLevel3},
+      {command_rows::kConnection},
+      {command_rows::kNode},
+      {string_write_commands()},
+      {string_read_commands()},
+      {number_commands()},
+      {key_write_commands()},
+      {key_read_commands()},
+      {expire_commands()},
+      {database_commands(), kFeatureLevel3},
+      {hash_write_commands(), kFeatureLevel3},
+      {hash_read_commands(), kFeatureLevel3},
+      {list_queue_commands(), kFeatureLevel3},
+      {list_blocking_commands(), kFeatureLevel3},
+      {list_element_commands(), kFeatureLevel3},
+      {set_member_commands(), kFeatureLevel3},
+      {set_combine_commands(), kFeatureLevel3},
   };
   std::vector<CommandSpec> all;
   for (const auto& group : groups)

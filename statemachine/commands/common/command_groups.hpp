@@ -11,6 +11,13 @@ namespace kiwi {
 std::span<const CommandSpec> string_write_commands();
 std::span<const CommandSpec> string_read_commands();
 std::span<const CommandSpec> number_commands();
+std::span<const CommandSpec> hash_write_commands();
+std::span<const CommandSpec> hash_read_commands();
+std::span<const CommandSpec> list_queue_commands();
+std::span<const CommandSpec> list_blocking_commands();
+std::span<const CommandSpec> list_element_commands();
+std::span<const CommandSpec> set_member_commands();
+std::span<const CommandSpec> set_combine_commands();
 std::span<const CommandSpec> key_write_commands();
 std::span<const CommandSpec> key_read_commands();
 std::span<const CommandSpec> expire_commands();
