@@ -94,12 +94,15 @@ Reply get_keys(const RedisCommand& command, bool with_flags) {
   const auto* spec = find_command(inner);
   if (spec == nullptr)
     return Reply::error("ERR Invalid command specified");
-  if (spec->first_key == 0)
+  if (!has_keys(*spec))
     return Reply::error("ERR The command has no key arguments");
   if (!arity_fits(*spec, inner.args.size()))
     return Reply::error("ERR Invalid number of arguments specified for command");
+  const auto positions = key_positions(*spec, inner);
+  if (positions.empty())
+    return Reply::error("ERR Invalid arguments specified for command");
   std::vector<Reply> out;
-  for (const auto position : key_positions(*spec, inner)) {
+  for (const auto position : positions) {
     auto key = Reply::bulk(inner.args[position]);
     if (!with_flags) {
       out.push_back(std::move(key));

@@ -37,6 +37,7 @@ class Parser {
       out.type = word("?*=@[] ");
     out.optional = take('?');
     out.multiple = take('*');
+    out.multiple_token = take('*');
     if (take('='))
       out.token = word("@[] ");
     if (take('@'))
@@ -88,7 +89,9 @@ std::string syntax_of(const CommandArgument& argument) {
   if (!out.empty() && !value.empty())
     out += ' ';
   out += value;
-  if (argument.multiple)
+  if (argument.multiple_token)
+    out += " [" + out + " ...]";
+  else if (argument.multiple)
     out += argument.optional ? " ..." : " [" + value + " ...]";
   return argument.optional ? "[" + out + "]" : out;
 }

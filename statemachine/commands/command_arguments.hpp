@@ -4,12 +4,13 @@
 //
 // Notation of CommandSpec::arguments: items separated by blanks, each
 //
-//   name [#key] [:type] [?] [*] [=TOKEN] [@since] [ '[' items ']' ]
+//   name [#key] [:type] [?] [* | **] [=TOKEN] [@since] [ '[' items ']' ]
 //
 //   #key    number of the key specification that a key belongs to; 0 when absent
 //   :type   string, integer, double, key, pattern, unix-time, oneof, block; pure-token when absent
 //   ?       may be left out
 //   *       may be given several times
+//   **      the same, with the token before each value
 //   =TOKEN  the word that stands before the argument, or that is the argument
 //
 // "key:key value:string condition:oneof?[nx=NX xx=XX]" is SET key value [NX|XX].
@@ -30,6 +31,7 @@ struct CommandArgument {
   int key = 0;
   bool optional = false;
   bool multiple = false;
+  bool multiple_token = false;
   std::vector<CommandArgument> arguments;
 };
 /// Asserts that the notation is right: it is part of the program.

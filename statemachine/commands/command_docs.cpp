@@ -5,6 +5,7 @@
 
 #include "messages/assert.hpp"
 #include "statemachine/commands/command_arguments.hpp"
+#include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 
@@ -42,32 +43,62 @@ Reply flags_of(const CommandSpec& spec) {
   return words_as_set(words);
 }
 
-Reply key_specification(std::string_view flags, int begin, int last, int step) {
-  std::vector<Reply> begin_search;
-  begin_search.push_back(text("type"));
-  begin_search.push_back(text("index"));
-  begin_search.push_back(text("spec"));
-  begin_search.push_back(Reply::map({text("index"), Reply::of(begin)}));
-  std::vector<Reply> find_keys;
-  find_keys.push_back(text("type"));
-  find_keys.push_back(text("range"));
-  find_keys.push_back(text("spec"));
-  find_keys.push_back(Reply::map(
-      {text("lastkey"), Reply::of(last), text("keystep"), Reply::of(step), text("limit"), Reply::of(0)}));
+/// One of the two steps of a key specification.
+Reply search_step(std::string_view type,
+                  std::initializer_list<std::pair<std::string_view, int>> details = {}) {
+  std::vector<Reply> pairs;
+  for (const auto& [name, value] : details) {
+    pairs.push_back(text(name));
+    pairs.push_back(Reply::of(value));
+  }
+  return Reply::map({text("type"), text(type), text("spec"), Reply::map(std::move(pairs))});
+}
+
+Reply key_specification(std::string_view flags, Reply begin_search, Reply find_keys) {
   return Reply::map({text("flags"), words_as_set(split_words(flags)), text("begin_search"),
-                     Reply::map(std::move(begin_search)), text("find_keys"),
-                     Reply::map(std::move(find_keys))});
+                     std::move(begin_search), text("find_keys"), std::move(find_keys)});
+}
+
+/// CommandSpec::key_flags, divided. The last of the fixed groups covers all further fixed keys.
+struct KeyGroups {
+  std::vector<std::string_view> fixed;
+  std::vector<std::string_view> movable;
+};
+
+KeyGroups key_groups(const CommandSpec& spec) {
+  const auto all = split_words(spec.key_flags, ';');
+  KIWI_ASSERT(all.empty() != has_keys(spec), "a command with keys says how it uses them");
+  if ((spec.flags & kFlagMovableKeys) == 0)
+    return {all, {}};
+  if (spec.first_key == 0)
+    return {{}, all};
+  if (all.size() == 1)
+    return {all, all};
+  auto end = all.end() - 1;
+  if (spec.last_key > 0)
+    end = all.begin() + std::min<std::ptrdiff_t>(end - all.begin(), spec.last_key - spec.first_key + 1);
+  return {{all.begin(), end}, {end, all.end()}};
 }
 
 Reply key_specifications(const CommandSpec& spec) {
   std::vector<Reply> out;
-  const auto groups = split_words(spec.key_flags, ';');
-  if (groups.size() == 1) {
-    const auto last = spec.last_key < 0 ? spec.last_key : spec.last_key - spec.first_key;
-    out.push_back(key_specification(groups[0], spec.first_key, last, spec.key_step));
-  } else {
-    auto begin = spec.first_key;
-    for (const auto group : groups) out.push_back(key_specification(group, begin++, 0, 1));
+  const auto groups = key_groups(spec);
+  auto begin = spec.first_key;
+  for (const auto group : groups.fixed) {
+    const bool takes_rest = out.size() + 1 == groups.fixed.size();
+    const auto last = spec.last_key < 0 ? spec.last_key : spec.last_key - begin;
+    out.push_back(key_specification(
+        group, search_step("index", {{"index", begin++}}),
+        search_step("range",
+                    {{"lastkey", takes_rest ? last : 0}, {"keystep", spec.key_step}, {"limit", 0}})));
+  }
+  for (const auto group : groups.movable) {
+    if (spec.numkeys_at > 0)
+      out.push_back(
+          key_specification(group, search_step("index", {{"index", spec.numkeys_at}}),
+                            search_step("keynum", {{"keynumidx", 0}, {"firstkey", 1}, {"keystep", 1}})));
+    else
+      out.push_back(key_specification(group, search_step("unknown"), search_step("unknown")));
   }
   return Reply::set(std::move(out));
 }
@@ -91,6 +122,8 @@ Reply argument_docs(const CommandArgument& argument) {
     flags.push_back("optional");
   if (argument.multiple)
     flags.push_back("multiple");
+  if (argument.multiple_token)
+    flags.push_back("multiple_token");
   if (!flags.empty())
     add("flags", words_as_set(flags));
   if (!argument.arguments.empty()) {
@@ -101,14 +134,30 @@ Reply argument_docs(const CommandArgument& argument) {
   return Reply::map(std::move(out));
 }
 
-bool asks_for(const RedisCommand& command, std::string_view option) {
-  return std::any_of(command.args.begin(), command.args.end(), [option](const Bytes& arg) {
-    const auto word = arg.view();
-    return word.size() == option.size() &&
-           std::equal(word.begin(), word.end(), option.begin(), [](char a, char b) {
-             return (a >= 'A' && a <= 'Z' ? static_cast<char>(a - 'A' + 'a') : a) == b;
-           });
-  });
+bool bitfield_only_reads(const RedisCommand& command) {
+  const auto& args = command.args;
+  std::size_t at = 2;
+  while (at < args.size()) {
+    if (is_word(args[at].view(), "get"))
+      at += 3;
+    else if (is_word(args[at].view(), "overflow"))
+      at += 2;
+    else
+      return false;
+  }
+  return at == args.size();
+}
+
+/// For the two commands whose options decide what they do to their key.
+std::string_view variable_key_flags(const CommandSpec& spec, const RedisCommand& command) {
+  constexpr std::string_view kReadsAndWrites = "RW access update";
+  if (spec.name == "bitfield")
+    return bitfield_only_reads(command) ? "RO access" : kReadsAndWrites;
+  // SET overwrites blindly, unless it is asked for the old value.
+  for (std::size_t i = 3; i < command.args.size(); ++i)
+    if (is_word(command.args[i].view(), "get"))
+      return kReadsAndWrites;
+  return "OW update";
 }
 
 }  // namespace
@@ -178,19 +227,14 @@ Reply command_docs(const CommandSpec& spec) {
 
 std::vector<std::string_view> key_flags_of(const CommandSpec& spec, const RedisCommand& command,
                                            std::size_t position) {
-  const auto groups = split_words(spec.key_flags, ';');
-  KIWI_ASSERT(!groups.empty() && spec.first_key > 0, "a command with keys says how it uses them");
-  auto group = groups.front();
-  if (groups.size() > 1)
-    group = groups[std::min(position - static_cast<std::size_t>(spec.first_key), groups.size() - 1)];
-  auto flags = split_words(group);
-  // SET overwrites blindly, unless it is asked for the old value.
-  if (std::find(flags.begin(), flags.end(), "variable_flags") != flags.end()) {
-    if (asks_for(command, "get"))
-      return {"RW", "access", "update"};
-    return {"OW", "update"};
-  }
-  return flags;
+  KIWI_ASSERT(has_keys(spec), "only keys have flags");
+  const auto groups = key_groups(spec);
+  const auto at = static_cast<int>(position);
+  const bool is_fixed = groups.movable.empty() || (spec.first_key > 0 && at <= spec.last_key);
+  const auto group = is_fixed
+                         ? groups.fixed[std::min<std::size_t>(at - spec.first_key, groups.fixed.size() - 1)]
+                         : groups.movable.back();
+  return split_words(group.ends_with("variable_flags") ? variable_key_flags(spec, command) : group);
 }
 
 }  // namespace kiwi

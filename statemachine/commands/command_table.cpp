@@ -49,12 +49,23 @@ std::string full_name(const CommandSpec& spec) {
 
 std::vector<std::size_t> key_positions(const CommandSpec& spec, const RedisCommand& command) {
   std::vector<std::size_t> positions;
-  if (spec.first_key <= 0)
+  if (!arity_fits(spec, command.args.size()))
     return positions;
   const auto count = static_cast<int>(command.args.size());
   const auto last = spec.last_key >= 0 ? spec.last_key : count + spec.last_key;
-  for (int i = spec.first_key; i <= last && i < count; i += spec.key_step)
+  for (int i = spec.first_key; i > 0 && i <= last && i < count; i += spec.key_step)
     positions.push_back(static_cast<std::size_t>(i));
+  if (spec.numkeys_at > 0) {
+    const auto at = static_cast<std::size_t>(spec.numkeys_at);
+    const auto keys = spec.numkeys_at < count ? parse_integer(command.args[at].view()) : std::nullopt;
+    if (!keys || *keys < 1 || *keys >= count - spec.numkeys_at)
+      return {};
+    for (std::size_t i = 1; i <= static_cast<std::size_t>(*keys); ++i) positions.push_back(at + i);
+  }
+  if (spec.more_keys != nullptr)
+    for (const auto position : spec.more_keys(command))
+      if (position < command.args.size())
+        positions.push_back(position);
   return positions;
 }
 

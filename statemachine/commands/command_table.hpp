@@ -26,7 +26,11 @@ const CommandSpec* find_handler(std::string_view name);
 const CommandSpec* find_full_name(std::string_view name);
 /// "get", "client|list".
 std::string full_name(const CommandSpec& spec);
-/// The keys of a command whose arity is right (positions in args).
+constexpr bool has_keys(const CommandSpec& spec) {
+  return spec.first_key > 0 || (spec.flags & kFlagMovableKeys) != 0;
+}
+/// The keys of a command (positions in args), the movable ones last. None if its arity or its count of keys
+/// is wrong.
 std::vector<std::size_t> key_positions(const CommandSpec& spec, const RedisCommand& command);
 /// True when the number of arguments fits.
 bool arity_fits(const CommandSpec& spec, std::size_t argument_count);

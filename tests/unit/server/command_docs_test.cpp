@@ -1,5 +1,7 @@
 #include "statemachine/commands/command_docs.hpp"
 
+#include <algorithm>
+
 #include "statemachine/commands/command_arguments.hpp"
 #include "tests/unit/server/server_fixture.hpp"
 
@@ -31,12 +33,14 @@ TEST(CommandDocs, ABrokenNotationIsABug) {
   EXPECT_DEATH(parse_arguments(":key"), "an argument has a name");
 }
 
+bool names_a_key(const std::vector<CommandArgument>& arguments) {
+  return std::ranges::any_of(arguments,
+                             [](const auto& a) { return a.type == "key" || names_a_key(a.arguments); });
+}
+
 TEST(CommandDocs, EveryRowHasAReadableNotation) {
   auto check = [](const CommandSpec& spec) {
-    int keys = 0;
-    for (const auto& argument : parse_arguments(spec.arguments))
-      keys += argument.type == "key" || (argument.type == "block" && argument.name == "key_value") ? 1 : 0;
-    EXPECT_EQ(spec.first_key > 0, keys > 0) << full_name(spec);
+    EXPECT_EQ(has_keys(spec), names_a_key(parse_arguments(spec.arguments))) << full_name(spec);
   };
   for (const auto& spec : all_commands()) {
     check(spec);
@@ -52,6 +56,7 @@ TEST(CommandDocs, Syntax) {
   EXPECT_EQ(syntax("scan"), "SCAN <cursor> [MATCH <pattern>] [COUNT <count>] [TYPE <type>]");
   EXPECT_EQ(syntax("del"), "DEL <key> [<key> ...]");
   EXPECT_EQ(syntax("mset"), "MSET <key> <value> [<key> <value> ...]");
+  EXPECT_EQ(command_syntax({.name = "x", .arguments = "p:pattern?**=GET"}), "X [GET <p> [GET <p> ...]]");
 }
 
 // The bytes are those of redis-server 7.0.15.
@@ -87,6 +92,32 @@ TEST(CommandDocs, KeySpecificationsOfEveryKind) {
   ASSERT_EQ(specs("lcs").size(), 1u);
   EXPECT_EQ(last(specs("lcs")[0]), 1);
   EXPECT_EQ(specs("dbsize").size(), 0u);
+}
+
+TEST(CommandDocs, KeySpecificationsOfMovableKeys) {
+  using Words = std::vector<std::string_view>;
+  CommandSpec spec{.name = "x",
+                   .arity = -4,
+                   .first_key = 1,
+                   .last_key = 1,
+                   .key_step = 1,
+                   .numkeys_at = 2,
+                   .flags = kFlagMovableKeys,
+                   .key_flags = "OW update;RO access"};
+  EXPECT_EQ(key_flags_of(spec, command("X to 1 a"), 1), Words({"OW", "update"}));
+  EXPECT_EQ(key_flags_of(spec, command("X to 1 a"), 3), Words({"RO", "access"}));
+  auto specs = command_info(spec).elements[8].elements;
+  ASSERT_EQ(specs.size(), 2u);
+  EXPECT_EQ(specs[0].elements[5].elements[1].text.str(), "range");
+  EXPECT_EQ(specs[1].elements[3].elements[3].elements[1].integer, 2);
+  EXPECT_EQ(wire(specs[1].elements[5], RespVersion::resp3),
+            "%2\r\n$4\r\ntype\r\n$6\r\nkeynum\r\n$4\r\nspec\r\n%3\r\n$9\r\nkeynumidx\r\n:0\r\n"
+            "$8\r\nfirstkey\r\n:1\r\n$7\r\nkeystep\r\n:1\r\n");
+  spec.numkeys_at = 0;
+  specs = command_info(spec).elements[8].elements;
+  ASSERT_EQ(specs.size(), 2u);
+  EXPECT_EQ(wire(specs[1].elements[3], RespVersion::resp3),
+            "%2\r\n$4\r\ntype\r\n$7\r\nunknown\r\n$4\r\nspec\r\n%0\r\n");
 }
 
 TEST(CommandDocs, ContainersCarryTheirSubcommands) {

@@ -47,7 +47,8 @@ TEST(CommandTable, EveryRowIsWhole) {
     EXPECT_NE(spec.arity, 0);
     EXPECT_FALSE(spec.summary.empty() || spec.since.empty() || spec.group.empty() || spec.complexity.empty());
     EXPECT_FALSE(spec.categories.empty());
-    EXPECT_EQ(spec.first_key == 0, spec.key_flags.empty());
+    EXPECT_NE(has_keys(spec), spec.key_flags.empty());
+    EXPECT_TRUE((spec.flags & kFlagMovableKeys) != 0 || (spec.numkeys_at == 0 && spec.more_keys == nullptr));
     EXPECT_EQ(spec.first_key == 0, spec.key_step == 0);
     EXPECT_EQ((spec.flags & kFlagWrite) != 0, spec.place == CommandPlace::write);
     EXPECT_TRUE((spec.flags & kFlagReadonly) == 0 || spec.place == CommandPlace::read);
@@ -83,6 +84,18 @@ TEST(CommandTable, KeysAreWhereRedisSeesThem) {
   EXPECT_EQ(keys("RENAME a b"), At({1, 2}));
   EXPECT_EQ(keys("OBJECT ENCODING a"), At({2}));
   EXPECT_EQ(keys("DBSIZE"), At());
+}
+
+TEST(CommandTable, MovableKeysStayWithinTheArguments) {
+  using At = std::vector<std::size_t>;
+  const CommandSpec counted{.arity = -2, .first_key = 1, .last_key = 1, .key_step = 1, .numkeys_at = 2};
+  EXPECT_EQ(key_positions(counted, command("X to 2 a b")), At({1, 3, 4}));
+  EXPECT_EQ(key_positions(counted, command("X to 1 a b")), At({1, 3}));
+  for (const auto* line : {"X", "X to", "X to 0 a", "X to -1 a", "X to 2 a", "X to x a", "X to 4294967297 a",
+                           "X to 9223372036854775807 a"})
+    EXPECT_EQ(key_positions(counted, command(line)), At()) << line;
+  const CommandSpec searched{.arity = -1, .more_keys = [](const RedisCommand&) { return At({2, 3}); }};
+  EXPECT_EQ(key_positions(searched, command("X STORE a")), At({2}));
 }
 
 TEST(CommandTable, Arity) {
