@@ -10,12 +10,13 @@ namespace kiwi {
 namespace {
 
 template <class Arguments>
-tl::expected<Bytes, std::string> make(const Arguments& arguments) {
+tl::expected<Bytes, std::string> make(const Arguments& arguments, std::uint8_t database = 0) {
   if (arguments.size() == 0)
     return tl::unexpected(std::string("a command has a name"));
   if (arguments.size() > kMaxArguments)
     return tl::unexpected("more than " + std::to_string(kMaxArguments) + " arguments");
   ClientRequest request;
+  request.database = database;
   request.command.args.reserve(arguments.size());
   for (auto argument : arguments) {
     if (argument.size() > kMaxBulkBytes)
@@ -23,7 +24,7 @@ tl::expected<Bytes, std::string> make(const Arguments& arguments) {
     // A window without an owner: the text outlives this call, and encoding copies it.
     request.command.args.emplace_back(nullptr, argument);
   }
-  if (encoded_request_bytes(request.command) > kMaxRequestBytes)
+  if (encoded_request_bytes(request.command) + (database != 0 ? sizeof database : 0) > kMaxRequestBytes)
     return tl::unexpected("a command above " + std::to_string(kMaxRequestBytes) + " bytes");
   const auto* spec = find_command(request.command);
   if (spec == nullptr)
@@ -43,6 +44,13 @@ tl::expected<Bytes, std::string> make_command(std::initializer_list<std::string_
 
 tl::expected<Bytes, std::string> make_command(const std::vector<std::string_view>& arguments) {
   return make(arguments);
+}
+
+tl::expected<Bytes, std::string> make_command_in(unsigned database,
+                                                 const std::vector<std::string_view>& arguments) {
+  if (database >= kDatabases)
+    return tl::unexpected("database " + std::to_string(database) + " is out of range");
+  return make(arguments, static_cast<std::uint8_t>(database));
 }
 
 bool is_write(const Bytes& command) {

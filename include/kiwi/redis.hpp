@@ -26,6 +26,12 @@ namespace kiwi {
 tl::expected<Bytes, std::string> make_command(std::initializer_list<std::string_view> arguments);
 tl::expected<Bytes, std::string> make_command(const std::vector<std::string_view>& arguments);
 
+/// The same for one of the databases, as after SELECT: make_command_in(3, {"GET", "k"}). make_command is for
+/// database 0. A number from kDatabases on is an error. While the cluster is below feature level 3, a command
+/// for another database than 0 gets an error reply.
+tl::expected<Bytes, std::string> make_command_in(unsigned database,
+                                                 const std::vector<std::string_view>& arguments);
+
 /// True: the command changes the state and must be proposed. False: it can be a Query, and should be. For
 /// payloads of make_command.
 bool is_write(const Bytes& command);

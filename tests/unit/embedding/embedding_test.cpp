@@ -11,6 +11,7 @@
 #include <filesystem>
 
 #include "kiwi/kiwi.hpp"
+#include "messages/codec.hpp"
 
 namespace kiwi {
 namespace {
@@ -171,6 +172,14 @@ TEST(RedisCommands, AreCheckedAtTheDoor) {
   const std::string half(kMaxRequestBytes / 2, 'x');
   EXPECT_FALSE(make_command({"MSET", "a", half, "b", half}));
   EXPECT_FALSE(make_command(std::vector<std::string_view>(kMaxArguments + 1, "DEL")));
+}
+
+TEST(RedisCommands, CarryTheirDatabase) {
+  EXPECT_EQ(make_command_in(0, {"GET", "k"}), make_command({"GET", "k"}));
+  EXPECT_EQ(decode_request(*make_command_in(15, {"GET", "k"}))->database, 15);
+  EXPECT_TRUE(is_write(*make_command_in(15, {"SET", "k", "v"})));
+  EXPECT_FALSE(make_command_in(16, {"GET", "k"}));
+  EXPECT_FALSE(make_command_in(256, {"GET", "k"}));
 }
 
 }  // namespace
