@@ -214,12 +214,7 @@ int serve(const NodeOptions& o, const NodeSeams& seams, NodeLog& node_log, sigse
     seams.replica(start.replica);
   start.epoch = random_number();
   start.redis.admission.weight = o.max_in_flight_bytes;
-  start.redis.max_backlog_bytes = o.client_query_buffer_bytes;
-  start.redis.max_total_backlog_bytes = o.total_query_buffer_bytes;
-  start.redis.idle_timeout_s = o.idle_timeout_s;
-  start.redis.tcp_keepalive_s = o.tcp_keepalive_s;
-  start.redis.max_clients = descriptors.clients;
-  start.redis.environment = make_environment(o, opened->identity);
+  start.redis.environment = make_environment(o, opened->identity, descriptors, log);
   start.redis.process = [probe = make_process_probe(), &node_log] {
     auto figures = probe();
     figures.log_lines_dropped = node_log.dropped();

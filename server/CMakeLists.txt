@@ -4,12 +4,14 @@ kiwi_library(server FAULT_VARIANT
     cluster.cpp
     command_reply.cpp
     config_table.cpp
+    config_value.cpp
     hello.cpp
     help.cpp
     info.cpp
     info_raft.cpp
     raft_commands.cpp
     refusal.cpp
+    server_config.cpp
     session.cpp
     session_client.cpp
     words.cpp

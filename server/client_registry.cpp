@@ -20,6 +20,14 @@ const ClientInfo* ClientRegistry::find(std::uint64_t id) const {
   return it == clients_.end() ? nullptr : it->second;
 }
 
+void ClientRegistry::reset_statistics(const StateBaseline& baseline) {
+  for (auto* counter :
+       {&totals_.connections, &totals_.rejected_connections, &totals_.commands, &totals_.error_replies,
+        &totals_.input_bytes, &totals_.output_bytes, &totals_.backlog_disconnections})
+    *counter = 0;
+  baseline_ = baseline;
+}
+
 std::string client_line(const ClientInfo& client, std::uint64_t now_ms) {
   // Flags as Redis names them: r READONLY, e no-evict, c closing, N none of all.
   std::string flags;
@@ -52,8 +60,8 @@ std::string client_line(const ClientInfo& client, std::uint64_t now_ms) {
   add_number("age", seconds_since(client.connected_ms));
   add_number("idle", seconds_since(client.last_command_ms));
   add("flags", flags);
-  // One database, no publish-subscribe, no transactions: these are facts, and clients look for them.
-  add_number("db", 0);
+  add_number("db", client.database);
+  // No publish-subscribe, no transactions: these are facts, and clients look for them.
   add_number("sub", 0);
   add_number("psub", 0);
   add_number("ssub", 0);

@@ -39,7 +39,8 @@ struct ClientInfo {
   std::uint64_t reply_buffer_bytes = 0;  // written but not yet taken by the socket
 };
 
-/// Counts since the registry was made. The connection and its acceptor add to the ones marked (c).
+/// Counts since the registry was made, or since ClientRegistry::reset_statistics. The connection and its
+/// acceptor add to the ones marked (c).
 struct ServerTotals {
   std::uint64_t connections = 0;
   std::uint64_t rejected_connections = 0;  // (c) above the limit of clients
@@ -55,6 +56,13 @@ struct ServerTotals {
   /// (c) ClientInfo::backlog_bytes of all open connections, and connections closed at a limit of these.
   std::uint64_t backlog_bytes = 0;
   std::uint64_t backlog_disconnections = 0;
+};
+
+/// Counters of the state machine, which only it can change, as they were at CONFIG RESETSTAT.
+struct StateBaseline {
+  std::uint64_t expired_keys = 0;
+  std::uint64_t keyspace_hits = 0;
+  std::uint64_t keyspace_misses = 0;
 };
 
 class ClientRegistry {
@@ -75,11 +83,15 @@ class ClientRegistry {
 
   ServerTotals& totals() { return totals_; }
   const ServerTotals& totals() const { return totals_; }
+  /// CONFIG RESETSTAT: zeroes the totals that Redis has too. Kiwi's own count on.
+  void reset_statistics(const StateBaseline& baseline);
+  const StateBaseline& baseline() const { return baseline_; }
 
  private:
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, const ClientInfo*> clients_;
   ServerTotals totals_;
+  StateBaseline baseline_;
 };
 
 /// One line of CLIENT LIST, with its line break. Only fields that say something true about Kiwi.

@@ -1,60 +1,132 @@
 #include "server/config_table.hpp"
 
-#include <algorithm>
-#include <map>
+#include <limits>
 
 #include "messages/limits.hpp"
-#include "statemachine/commands/common/glob.hpp"
-#include "statemachine/commands/common/text.hpp"
 
 namespace kiwi {
 
-std::vector<ConfigParameter> config_table(const ConfigFacts& facts) {
+namespace {
+
+using ValueKind = ConfigSyntax::Kind;
+
+constexpr std::int64_t kMostInt = std::numeric_limits<std::int32_t>::max();
+constexpr ConfigSyntax kAnyText{};
+constexpr ConfigSyntax kYesOrNo{.kind = ValueKind::yes_or_no};
+constexpr ConfigSyntax kAnyCount{.kind = ValueKind::integer};
+constexpr ConfigSyntax kAnyMemory{.kind = ValueKind::memory};
+
+constexpr ConfigSyntax between(std::int64_t least, std::int64_t most) {
+  return {.kind = ValueKind::integer, .least = least, .most = most};
+}
+
+constexpr ConfigSyntax choice_of(std::string_view choices) {
+  return {.kind = ValueKind::choice, .choices = choices};
+}
+
+/// The ranges are those of the flags.
+std::vector<ConfigParameter> effective_parameters(const ConfigFacts& facts) {
+  const auto limit = [&facts](std::string_view name, std::uint64_t ClientLimits::*member,
+                              ConfigSyntax syntax) {
+    return ConfigParameter{
+        .name = name, .value = std::to_string(facts.limits.*member), .syntax = syntax, .limit = member};
+  };
+  constexpr ConfigSyntax kBacklog{
+      .kind = ValueKind::memory, .least = 64 << 10, .most = std::int64_t{1} << 50};
   return {
-      // The log is Kiwi's append-only file, and it is synced before anything is acknowledged.
-      {"appendfsync", "always"},
-      {"appendonly", "yes"},
-      {"bind", facts.bind},
-      {"client-query-buffer-limit", std::to_string(facts.client_query_buffer_limit)},
-      {"cluster-enabled", "yes"},
-      {"cluster-require-full-coverage", "yes"},
-      {"databases", "1"},
-      {"dir", facts.dir},
-      {"loglevel", facts.log_level},
-      {"maxclients", std::to_string(facts.max_clients)},
-      // No limit, so nothing is ever evicted.
-      {"maxmemory", "0"},
-      {"maxmemory-policy", "noeviction"},
-      {"port", std::to_string(facts.port)},
-      {"proto-max-bulk-len", std::to_string(kMaxBulkBytes)},
-      {"read-mode", facts.read_mode},  // Kiwi's own
-      {"requirepass", ""},
-      {"save", ""},
-      {"tcp-keepalive", std::to_string(facts.tcp_keepalive_s)},
-      {"timeout", std::to_string(facts.idle_timeout_s)},
-      {"total-query-buffer-limit", std::to_string(facts.total_query_buffer_limit)},  // Kiwi's own
+      {"loglevel", facts.log_level, choice_of("debug verbose notice warning")},
+      limit("client-query-buffer-limit", &ClientLimits::max_backlog_bytes, kBacklog),
+      limit("maxclients", &ClientLimits::max_clients, between(1, 1'000'000)),
+      limit("tcp-keepalive", &ClientLimits::tcp_keepalive_s, between(0, 32'767)),
+      limit("timeout", &ClientLimits::idle_timeout_s, between(0, kMostInt)),
+      limit("total-query-buffer-limit", &ClientLimits::max_total_backlog_bytes, kBacklog),  // Kiwi's own
   };
 }
 
-Reply config_get(const std::vector<ConfigParameter>& table, const RedisCommand& command) {
-  // By lower-case name: a parameter shows up once, however many patterns it matches. A parameter that is
-  // asked for by its name is answered under the name as the client wrote it.
-  std::map<std::string, std::pair<std::string, std::string>> found;
-  for (std::size_t i = 2; i < command.args.size(); ++i) {
-    const auto asked = command.args[i].view();
-    const auto pattern = lower(asked);
-    const bool is_pattern = pattern.find_first_of("*?[") != std::string::npos;
-    for (const auto& [name, value] : table) {
-      if (is_pattern ? glob_matches(pattern, name) : pattern == name)
-        found.try_emplace(name, is_pattern ? name : std::string(asked), value);
-    }
-  }
-  std::vector<Reply> pairs;
-  for (auto& [key, parameter] : found) {
-    pairs.push_back(Reply::bulk(std::move(parameter.first)));
-    pairs.push_back(Reply::bulk(std::move(parameter.second)));
-  }
-  return Reply::map(std::move(pairs));
+std::vector<ConfigParameter> immutable_parameters(const ConfigFacts& facts) {
+  constexpr std::string_view kImmutable = "can't set immutable config";
+  return {
+      {"bind", facts.bind, kAnyText, kImmutable},
+      {"cluster-enabled", "yes", kYesOrNo, kImmutable},
+      {"daemonize", "no", kYesOrNo, kImmutable},
+      {"databases", std::to_string(kDatabases), kAnyCount, kImmutable},
+      {"dir", facts.dir, kAnyText, kImmutable},
+      {"port", std::to_string(facts.port), between(0, 65'535), kImmutable},
+      {"proto-max-bulk-len", std::to_string(kMaxBulkBytes), kAnyMemory, kImmutable},
+      {"read-mode", facts.read_mode, choice_of("quorum lease"), kImmutable},  // Kiwi's own
+  };
+}
+
+/// Any other value would promise what Kiwi does not do.
+std::vector<ConfigParameter> promising_parameters() {
+  constexpr std::string_view kSyncs = "Kiwi syncs every write to its log before it replies";
+  constexpr std::string_view kNoEviction = "Kiwi keeps its data on disk and never evicts keys; see --cache";
+  constexpr std::string_view kNoPasswords = "Kiwi has no authentication";
+  constexpr std::string_view kNoLatencies = "Kiwi does not record the latency of single commands";
+  constexpr auto kPolicies = choice_of(
+      "volatile-lru volatile-lfu volatile-random volatile-ttl allkeys-lru allkeys-lfu allkeys-random "
+      "noeviction");
+  return {
+      {"activedefrag", "no", kYesOrNo, "Kiwi does not defragment memory"},
+      {"appendfsync", "always", choice_of("everysec always no"), kSyncs},
+      {"appendonly", "yes", kYesOrNo, kSyncs},
+      {"cluster-require-full-coverage", "yes", kYesOrNo, "one leader serves all slots"},
+      {"latency-monitor-threshold", "0", kAnyCount, kNoLatencies},
+      {"latency-tracking", "no", kYesOrNo, kNoLatencies},
+      {"maxmemory", "0", kAnyMemory, kNoEviction},
+      {"maxmemory-clients", "0", kAnyText, "Kiwi does not evict clients; see total-query-buffer-limit"},
+      {"maxmemory-policy", "noeviction", kPolicies, kNoEviction},
+      {"notify-keyspace-events", "", kAnyText, "Kiwi sends no keyspace notifications"},
+      {"protected-mode", "no", kYesOrNo, kNoPasswords},
+      {"requirepass", "", kAnyText, kNoPasswords},
+      {"save", "", kAnyText, "Kiwi writes no RDB files; see kiwi-node backup"},
+      {"slowlog-log-slower-than", "-1", between(-1, kAnyCount.most), kNoLatencies},
+  };
+}
+
+/// They tune Redis' memory and CPU, and have no effect here. The defaults and ranges are those of Redis.
+std::vector<ConfigParameter> ignored_parameters() {
+  const auto renamed = [](std::string_view name, std::string_view alias, const char* value,
+                          ConfigSyntax syntax) {
+    return ConfigParameter{.name = name, .value = value, .syntax = syntax, .alias = alias};
+  };
+  return {
+      renamed("hash-max-listpack-entries", "hash-max-ziplist-entries", "512", kAnyCount),
+      renamed("hash-max-listpack-value", "hash-max-ziplist-value", "64", kAnyMemory),
+      renamed("list-max-listpack-size", "list-max-ziplist-size", "-2", between(-kMostInt - 1, kMostInt)),
+      renamed("replica-lazy-flush", "slave-lazy-flush", "no", kYesOrNo),
+      renamed("zset-max-listpack-entries", "zset-max-ziplist-entries", "128", kAnyCount),
+      renamed("zset-max-listpack-value", "zset-max-ziplist-value", "64", kAnyMemory),
+      {"active-expire-effort", "1", between(1, 10)},
+      {"activerehashing", "yes", kYesOrNo},
+      {"aof-use-rdb-preamble", "yes", kYesOrNo},
+      {"auto-aof-rewrite-min-size", "67108864", kAnyMemory},
+      {"auto-aof-rewrite-percentage", "100", between(0, kMostInt)},
+      {"dynamic-hz", "yes", kYesOrNo},
+      {"hll-sparse-max-bytes", "3000", kAnyMemory},
+      {"hz", "10", between(0, kMostInt)},
+      {"lazyfree-lazy-eviction", "no", kYesOrNo},
+      {"lazyfree-lazy-expire", "no", kYesOrNo},
+      {"lazyfree-lazy-server-del", "no", kYesOrNo},
+      {"lazyfree-lazy-user-del", "no", kYesOrNo},
+      {"lazyfree-lazy-user-flush", "no", kYesOrNo},
+      {"list-compress-depth", "0", between(0, kMostInt)},
+      {"rdbcompression", "yes", kYesOrNo},
+      {"sanitize-dump-payload", "no", choice_of("no yes clients")},
+      {"set-max-intset-entries", "512", kAnyCount},
+      {"stream-node-max-bytes", "4096", kAnyMemory},
+      {"stream-node-max-entries", "100", kAnyCount},
+  };
+}
+
+}  // namespace
+
+std::vector<ConfigParameter> config_table(const ConfigFacts& facts) {
+  std::vector<ConfigParameter> table;
+  for (const auto& part : {effective_parameters(facts), immutable_parameters(facts), promising_parameters(),
+                           ignored_parameters()})
+    table.insert(table.end(), part.begin(), part.end());
+  return table;
 }
 
 }  // namespace kiwi

@@ -4,20 +4,16 @@
 // no clock: all of this comes in through the door.
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
+
+#include "server/server_config.hpp"
 
 namespace kiwi {
 
 /// The Redis version whose commands and replies Kiwi speaks; clients look at it in HELLO and INFO.
 inline constexpr std::string_view kRedisVersion = "7.0.15";
-
-/// One parameter as CONFIG GET shows it.
-struct ConfigParameter {
-  std::string name;  // lower case
-  std::string value;
-};
 
 /// Fixed for the life of the process; made by the node at start, shared by all connections.
 struct ServerEnvironment {
@@ -28,8 +24,8 @@ struct ServerEnvironment {
   std::string os;           // "Linux 6.1.0 x86_64"; empty: not shown
   std::string executable;   // empty: not shown
   std::string config_file;  // empty: none
-  std::uint64_t max_clients = 0;
-  std::vector<ConfigParameter> config;  // config_table.hpp makes it
+  /// The one part that changes. It is here so that it outlives a Redis port that is closed and opened again.
+  std::shared_ptr<ServerConfig> config = std::make_shared<ServerConfig>();
 };
 
 /// Figures of the process at the moment of the question; filled by whoever asks the operating system

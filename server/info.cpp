@@ -45,7 +45,7 @@ void info_clients(const InfoSources& from, InfoText& out) {
   }
   out.section("Clients");
   out.add("connected_clients", from.clients.size());
-  out.add("maxclients", from.environment.max_clients);
+  out.add("maxclients", from.environment.config->limits().max_clients);
   out.add("client_recent_max_input_buffer", largest_query);
   out.add("client_recent_max_output_buffer", largest_reply);
   out.add("total_query_buffer_bytes", from.clients.totals().backlog_bytes);
@@ -79,6 +79,11 @@ void info_persistence(const InfoSources& from, InfoText& out) {
   out.add("data_durable_applied_index", status.state.durable_applied.value);
 }
 
+/// A counter that is below its baseline has started again.
+std::uint64_t count_since(std::uint64_t baseline, std::uint64_t count) {
+  return count >= baseline ? count - baseline : count;
+}
+
 void info_stats(const InfoSources& from, InfoText& out) {
   const auto& totals = from.clients.totals();
   out.section("Stats");
@@ -97,9 +102,10 @@ void info_stats(const InfoSources& from, InfoText& out) {
   out.add("log_lines_dropped", from.process.log_lines_dropped);
   out.add("log_lines_suppressed", from.process.log_lines_suppressed);
   const auto& state = from.status.state;
-  out.add("expired_keys", state.expired_keys);
-  out.add("keyspace_hits", state.keyspace_hits);
-  out.add("keyspace_misses", state.keyspace_misses);
+  const auto& baseline = from.clients.baseline();
+  out.add("expired_keys", count_since(baseline.expired_keys, state.expired_keys));
+  out.add("keyspace_hits", count_since(baseline.keyspace_hits, state.keyspace_hits));
+  out.add("keyspace_misses", count_since(baseline.keyspace_misses, state.keyspace_misses));
   out.add("entries_applied", state.entries_applied);
   out.add("apply_batches", state.batches_applied);
   out.add("state_queries", state.queries);
@@ -126,11 +132,16 @@ void info_cluster(const InfoSources&, InfoText& out) {
 void info_keyspace(const InfoSources& from, InfoText& out) {
   out.section("Keyspace");
   const auto& state = from.status.state;
-  if (!from.status.with_stats || state.keys == 0)
+  if (!from.status.with_stats)
     return;
+  auto databases = state.databases;
+  if (databases.empty())
+    databases.push_back({state.keys, state.keys_with_expiry});
   // The average time to live is not computed; Redis, too, says 0 then.
-  out.add("db0", "keys=" + std::to_string(state.keys) + ",expires=" + std::to_string(state.keys_with_expiry) +
-                     ",avg_ttl=0");
+  for (std::size_t number = 0; number < databases.size(); ++number)
+    if (const auto [keys, expires] = databases[number]; keys != 0)
+      out.add("db" + std::to_string(number),
+              "keys=" + std::to_string(keys) + ",expires=" + std::to_string(expires) + ",avg_ttl=0");
 }
 
 struct Section {

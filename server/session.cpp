@@ -7,7 +7,6 @@
 #include "messages/parse_address.hpp"
 #include "server/cluster.hpp"
 #include "server/command_reply.hpp"
-#include "server/config_table.hpp"
 #include "server/hello.hpp"
 #include "server/help.hpp"
 #include "server/info.hpp"
@@ -22,7 +21,10 @@ namespace kiwi {
 namespace {
 
 std::uint16_t slot_of_first_key(const CommandSpec& spec, const RedisCommand& command) {
-  const auto first = static_cast<std::size_t>(spec.first_key);
+  auto first = static_cast<std::size_t>(spec.first_key);
+  if (first == 0 && has_keys(spec))
+    if (const auto positions = key_positions(spec, command); !positions.empty())
+      first = positions.front();
   if (first == 0 || first >= command.args.size())
     return 0;
   return key_slot(command.args[first].view());
@@ -102,7 +104,8 @@ Step Session::on_connection(const CommandSpec& spec, const RedisCommand& command
   if (name == "command")
     return reply_now(command_reply(spec, command));
   if (name == "config")
-    return reply_now(config_get(environment_->config, command));
+    return reply_now(spec.name == "set" ? environment_->config->set(command)
+                                        : environment_->config->get(command));
   if (name == "cluster")
     return reply_now(Reply::of(key_slot(args[2].view())));  // KEYSLOT; the rest asks the node
   if (name == "echo")
@@ -139,7 +142,7 @@ Step Session::on_node(const CommandSpec& spec, const RedisCommand& command) {
     return PutDigestMarker{};
   if (spec.name == "raft.snapshot")
     return MakeSnapshot{};
-  if (spec.container == "raft.snapshot")
+  if (spec.container == "raft.snapshot" || spec.name == "resetstat")
     return NeedStatus{.with_stats = true};
   if (spec.container == "raft.digest") {
     const auto index = parse_integer(command.args[2].view());
@@ -169,6 +172,12 @@ Reply Session::answer(const RedisCommand& command, RespVersion version, const No
     return raft_nodes_reply(status);
   if (spec->container == "raft.snapshot")
     return snapshot_list_reply(status.snapshots.built);
+  if (spec->name == "resetstat") {
+    // Not before now: an INFO earlier in the pipeline reads the totals when it is answered.
+    const auto& state = status.state;
+    registry_->reset_statistics({state.expired_keys, state.keyspace_hits, state.keyspace_misses});
+    return Reply::ok();
+  }
   KIWI_ASSERT(spec->name == "info", "only what handle() said NeedStatus for is answered");
   return info_reply(command,
                     InfoSources{with_announced_addresses(status), process, *registry_, *environment_});

@@ -38,6 +38,8 @@ struct RedisShared {
   Admission admission;
   /// Empty between two uses. Lent to who writes replies, so that all use the same memory.
   ByteQueue reply_buffer;
+
+  const ClientLimits& limits() const { return options.environment->config->limits(); }
 };
 
 /// What only the replica can answer, and its answer. Same order in both.

@@ -24,6 +24,8 @@ ConnectionFacts facts_of(int fd) {
 
 bool comes_later() { return errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR; }
 
+std::uint64_t left_of(std::uint64_t limit, std::uint64_t used) { return limit - std::min(used, limit); }
+
 }  // namespace
 
 ClientSocket::ClientSocket(ClientHost& host, OwnedSocket socket, std::shared_ptr<RedisShared> shared)
@@ -100,9 +102,10 @@ void ClientSocket::read(std::span<char> buffer, bool broken) {
 }
 
 void ClientSocket::read_ahead(std::span<char> buffer) {
-  const auto& options = shared_->options;
-  const auto most = std::min({std::uint64_t{buffer.size()}, options.max_backlog_bytes - backlog_.size(),
-                              options.max_total_backlog_bytes - shared_->registry->totals().backlog_bytes});
+  const auto& limits = shared_->limits();
+  const auto most =
+      std::min({std::uint64_t{buffer.size()}, left_of(limits.max_backlog_bytes, backlog_.size()),
+                left_of(limits.max_total_backlog_bytes, shared_->registry->totals().backlog_bytes)});
   // Without room, only to tell more input from the end of it.
   const auto got = most > 0 ? ::recv(socket_.fd(), buffer.data(), most, MSG_DONTWAIT)
                             : ::recv(socket_.fd(), buffer.data(), 1, MSG_DONTWAIT | MSG_PEEK);

@@ -76,8 +76,6 @@ struct ServerState : ClientHost {
     shared->admission = Admission(shared->options.admission);
     sockets.start(self->system(), [this] { look(); });
     door.emplace(std::move(listening), sockets, kDoor, shared->options.log);
-    if (shared->options.idle_timeout_s != 0)
-      self->delayed_send(self, kIdleCheck, CheckIdle{});
   }
 
   // --- Turns
@@ -90,7 +88,7 @@ struct ServerState : ClientHost {
     end_turn();
   }
 
-  /// Since the IO loop looked at other sockets, too.
+  /// Since the IO loop looked at other sockets, too. After CONFIG RESETSTAT nothing, until the next look.
   std::size_t may_read() const {
     const auto read = shared->registry->totals().input_bytes - read_before;
     return read < kTurnBytes ? kTurnBytes - read : 0;
@@ -163,6 +161,8 @@ struct ServerState : ClientHost {
     submit();
     for (const auto client : gone) clients.erase(client);
     gone.clear();
+    if (shared->limits().idle_timeout_s != 0 && !std::exchange(idle_check_scheduled, true))
+      self->delayed_send(self, kIdleCheck, CheckIdle{});
     // A turn of the sockets is none of the actor's own: it cannot quit there.
     if (stopping && clients.empty())
       self->send(self, caf::close_atom_v);
@@ -244,7 +244,7 @@ struct ServerState : ClientHost {
     for (auto* client : holders) {
       if (client->ended() || !client->deadlocked())
         continue;
-      if (client->backlog_bytes() >= shared->options.max_backlog_bytes)
+      if (client->backlog_bytes() >= shared->limits().max_backlog_bytes)
         close_for_backlog(*client, "client-query-buffer-limit");
       else
         wants_space = true;
@@ -281,10 +281,12 @@ struct ServerState : ClientHost {
   }
 
   void check_idle() {
-    if (stopping)
+    idle_check_scheduled = false;
+    const auto limit = std::chrono::seconds(shared->limits().idle_timeout_s);
+    if (stopping || limit == 0s)
       return;
     begin_turn();
-    const auto idle = [limit = std::chrono::seconds(shared->options.idle_timeout_s)](ClientSocket& c) {
+    const auto idle = [limit](ClientSocket& c) {
       return c.idle_time() > limit && !c.connection().waits_for_node();
     };
     const auto suspects = clients_where(idle);
@@ -297,7 +299,6 @@ struct ServerState : ClientHost {
                    client->connection().info().address);
       client->connection().give_up();
     }
-    self->delayed_send(self, kIdleCheck, CheckIdle{});
     end_turn();
   }
 
@@ -323,14 +324,14 @@ struct ServerState : ClientHost {
   }
 
   void welcome(OwnedSocket socket) {
-    if (clients.size() >= shared->options.max_clients) {
+    if (clients.size() >= shared->limits().max_clients) {
       ++shared->registry->totals().rejected_connections;
       std::string text;
       write_reply(too_many_clients(), RespVersion::resp2, text);
       send_now(socket.fd(), text);
       return;
     }
-    tune_client_socket(socket.fd(), shared->options.tcp_keepalive_s);
+    tune_client_socket(socket.fd(), static_cast<std::uint32_t>(shared->limits().tcp_keepalive_s));
     auto client = std::make_unique<ClientSocket>(*this, std::move(socket), shared);
     const auto id = client->connection().id();
     if (sockets.add(client->fd(), id, ClientSocket::kReading))
@@ -376,6 +377,7 @@ struct ServerState : ClientHost {
   bool going_on = false;             // one with `at_once` is
   bool follows_up = false;           // the replica waits for the next Submit
   bool backlog_check_scheduled = false;
+  bool idle_check_scheduled = false;
   bool stopping = false;
   std::vector<char> buffer = std::vector<char>(ClientSocket::kMostBytes);  // of whoever is read
 };

@@ -25,25 +25,17 @@ struct RedisOptions {
   std::uint16_t port = 0;  // 0: the system chooses
   ReplicaActor replica;
   std::shared_ptr<spdlog::logger> log;
-  /// One more is told "-ERR max number of clients reached" and closed.
-  std::uint32_t max_clients = 10'000;
   /// Commands of one connection that wait for their answers; then it is not read.
   std::uint32_t max_in_flight = 1024;
   /// Bytes of replies that a client has not taken; then its commands wait in its backlog
   /// (request_backlog.hpp).
   std::uint64_t max_unsent_bytes = 1u << 20;
-  /// Of one backlog, and of all together. Then a client is not read, and closed unless it takes replies.
-  std::uint64_t max_backlog_bytes = 256u << 20;
-  std::uint64_t max_total_backlog_bytes = 1u << 30;
   /// Of all connections together; then they take turns.
   Admission::Limits admission{.weight = 8u << 20};
   RespLimits limits;
-  /// A client is closed when no byte has moved for so long, unless it waits for the node. 0: never.
-  std::uint32_t idle_timeout_s = 0;
-  /// See tune_client_socket.
-  std::uint32_t tcp_keepalive_s = 300;
   /// At an orderly stop, how long answers that are on their way may take.
   std::chrono::milliseconds drain_limit{1000};
+  /// Its configuration has the ClientLimits.
   std::shared_ptr<const ServerEnvironment> environment;
   /// Figures of the process: the door to the operating system.
   std::function<ProcessFigures()> process;

@@ -4,7 +4,7 @@
 
 #include "lab/world/client_actor.hpp"
 #include "lab/world/sim_node.hpp"
-#include "server/config_table.hpp"
+#include "server/server_config.hpp"
 
 namespace kiwi::lab {
 
@@ -30,14 +30,11 @@ caf::actor SimNode::serve_clients(const ReplicaActor& replica) {
   environment->run_id = "0000000000000000000000000000000000000000";
   environment->redis_port = o.port;
   environment->raft_port = address_of(id_).raft_port;
-  environment->max_clients = o.max_clients;
   ConfigFacts facts;
   facts.port = o.port;
   facts.bind = o.bind_address;
   facts.dir = kNodeDir;
-  facts.log_level = "notice";
-  facts.max_clients = o.max_clients;
-  environment->config = config_table(facts);
+  environment->config = std::make_shared<ServerConfig>(std::move(facts));
   o.environment = std::move(environment);
   o.process = [this] {
     ProcessFigures f;

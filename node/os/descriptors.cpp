@@ -41,4 +41,9 @@ DescriptorShares share_descriptors(std::uint32_t wanted_clients, spdlog::logger&
           static_cast<int>(std::min<rlim_t>(shared - clients, kMaxSnapshotFiles))};
 }
 
+std::uint64_t fit_clients(const DescriptorShares& shares, std::uint64_t wanted_clients) {
+  const rlim_t others = kReservedDescriptors + static_cast<rlim_t>(shares.sst_files);
+  return std::max(raise_open_files_limit(wanted_clients + others), shares.clients + others) - others;
+}
+
 }  // namespace kiwi

@@ -23,4 +23,8 @@ struct DescriptorShares {
 /// leave. Where that would be too little, fewer clients fit than are wanted, with a warning.
 DescriptorShares share_descriptors(std::uint32_t wanted_clients, spdlog::logger& log);
 
+/// Raises the soft limit for more clients in a running node, and says how many fit. SST files keep their
+/// share.
+std::uint64_t fit_clients(const DescriptorShares& shares, std::uint64_t wanted_clients);
+
 }  // namespace kiwi

@@ -1,5 +1,6 @@
 #include "node/os/process.hpp"
 
+#include <spdlog/logger.h>
 #include <sys/resource.h>
 #include <sys/time.h>
 #include <sys/utsname.h>
@@ -12,7 +13,6 @@
 #include <random>
 
 #include "node/os/memory_limit.hpp"
-#include "server/config_table.hpp"
 
 namespace kiwi {
 
@@ -33,6 +33,12 @@ std::string redis_log_level(const std::string& level) {
   return level == "info" ? "notice" : "warning";
 }
 
+spdlog::level::level_enum own_log_level(std::string_view redis_level) {
+  if (redis_level == "debug" || redis_level == "verbose")
+    return spdlog::level::debug;
+  return redis_level == "notice" ? spdlog::level::info : spdlog::level::warn;
+}
+
 }  // namespace
 
 std::uint64_t resident_bytes() {
@@ -43,7 +49,9 @@ std::uint64_t resident_bytes() {
 }
 
 std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& options,
-                                                          const storage::Identity& identity) {
+                                                          const storage::Identity& identity,
+                                                          const DescriptorShares& descriptors,
+                                                          const std::shared_ptr<spdlog::logger>& log) {
   auto e = std::make_shared<ServerEnvironment>();
   e->kiwi_version = KIWI_VERSION;
   std::random_device device;
@@ -59,19 +67,20 @@ std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& opt
     e->os = std::string(system.sysname) + " " + system.release + " " + system.machine;
   e->executable = absolute("/proc/self/exe");
   e->config_file = options.config.empty() ? "" : absolute(options.config);
-  e->max_clients = options.max_clients;
   ConfigFacts facts;
   facts.port = identity.address.redis_port;
   facts.bind = options.bind.empty() ? identity.address.host : options.bind;
   facts.dir = absolute(options.dir);
   facts.log_level = redis_log_level(options.log_level);
-  facts.max_clients = options.max_clients;
   facts.read_mode = options.read_mode;
-  facts.client_query_buffer_limit = options.client_query_buffer_bytes;
-  facts.total_query_buffer_limit = options.total_query_buffer_bytes;
-  facts.idle_timeout_s = options.idle_timeout_s;
-  facts.tcp_keepalive_s = options.tcp_keepalive_s;
-  e->config = config_table(facts);
+  facts.limits = {.max_clients = descriptors.clients,
+                  .max_backlog_bytes = options.client_query_buffer_bytes,
+                  .max_total_backlog_bytes = options.total_query_buffer_bytes,
+                  .idle_timeout_s = options.idle_timeout_s,
+                  .tcp_keepalive_s = options.tcp_keepalive_s};
+  facts.set_log_level = [log](std::string_view level) { log->set_level(own_log_level(level)); };
+  facts.fit_clients = [descriptors](std::uint64_t wanted) { return fit_clients(descriptors, wanted); };
+  e->config = std::make_shared<ServerConfig>(std::move(facts));
   return e;
 }
 

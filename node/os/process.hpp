@@ -8,14 +8,17 @@
 #include <string>
 
 #include "node/options.hpp"
+#include "node/os/descriptors.hpp"
 #include "server/environment.hpp"
 #include "storage/log/log_store.hpp"
 
 namespace kiwi {
 
-/// The fixed part; `run_id` is drawn here.
+/// `run_id` is drawn here. CONFIG SET changes the level of `log`.
 std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& options,
-                                                          const storage::Identity& identity);
+                                                          const storage::Identity& identity,
+                                                          const DescriptorShares& descriptors,
+                                                          const std::shared_ptr<spdlog::logger>& log);
 /// Of physical memory, by this process.
 std::uint64_t resident_bytes();
 /// All but `allocated_bytes` (heap.hpp). Asks the system each time it is called. Callable from any thread.

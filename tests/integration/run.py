@@ -38,6 +38,8 @@ TESTS = [
     Test("typed_settings", 180),
     Test("run_script", 180, in_quick=False),
     Test("protocol", 120),
+    Test("command_table", 120),
+    Test("config_set", 180, lane="waits"),
     Test("oracle_fuzz", 300),
     Test("readonly", 60),
     Test("deadlines", 120),

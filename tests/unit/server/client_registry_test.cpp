@@ -43,6 +43,7 @@ TEST(ClientRegistry, ALineShowsEveryFieldInItsPlace) {
   info.last_command = "get";
   info.version = RespVersion::resp3;
   info.readonly = true;
+  info.database = 3;
   info.no_evict = true;
   info.closing = true;
   info.query_buffer_bytes = 15;
@@ -50,7 +51,7 @@ TEST(ClientRegistry, ALineShowsEveryFieldInItsPlace) {
   info.reply_buffer_bytes = 17;
   EXPECT_EQ(
       client_line(info, 20'500),
-      "id=11 addr=1.2.3.4:5 laddr=6.7.8.9:10 fd=12 name=n age=19 idle=5 flags=rce db=0 sub=0 psub=0 ssub=0 "
+      "id=11 addr=1.2.3.4:5 laddr=6.7.8.9:10 fd=12 name=n age=19 idle=5 flags=rce db=3 sub=0 psub=0 ssub=0 "
       "multi=-1 qbuf=15 oll=16 omem=17 cmd=get user=default redir=-1 resp=3 lib-name= lib-ver=\n");
 }
 

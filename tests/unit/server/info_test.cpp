@@ -340,6 +340,27 @@ TEST(Info, AnEmptyKeyspaceHasNoLine) {
   EXPECT_EQ(s.reply("INFO keyspace").text.str(), "# Keyspace\r\n");
 }
 
+TEST(Info, EachDatabaseWithKeysHasALine) {
+  FullServer s;
+  s.status.state.databases = {{0, 0}, {5, 2}, {0, 0}, {1, 0}};
+  EXPECT_EQ(s.reply("INFO keyspace").text.str(),
+            "# Keyspace\r\ndb1:keys=5,expires=2,avg_ttl=0\r\ndb3:keys=1,expires=0,avg_ttl=0\r\n");
+}
+
+TEST(Info, ResetstatZeroesTheCountersOfRedisAndNoOthers) {
+  FullServer s;
+  auto expected = fields_of(s.reply("INFO").text.str());
+  EXPECT_EQ(s.says("CONFIG RESETSTAT"), "+OK\r\n");
+  for (const auto* name : {"total_connections_received", "total_net_input_bytes", "total_net_output_bytes",
+                           "rejected_connections", "client_query_buffer_limit_disconnections",
+                           "total_error_replies", "expired_keys", "keyspace_misses"})
+    expected.at(name) = "0";
+  expected.at("total_commands_processed") = "1";
+  s.status.state.keyspace_hits += 3;
+  expected.at("keyspace_hits") = "3";
+  EXPECT_EQ(fields_of(s.reply("INFO").text.str()), expected);
+}
+
 TEST(Info, AFollowerNamesItsLeader) {
   FullServer s;
   s.status = follower_status();

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "messages/resp_writer.hpp"
-#include "server/config_table.hpp"
 #include "server/node_status.hpp"
 #include "server/session.hpp"
 
@@ -97,15 +96,8 @@ class Server {
     auto made = std::make_shared<ServerEnvironment>();
     made->kiwi_version = "0.1.0";
     made->redis_port = 7001;
-    made->max_clients = 10'000;
-    made->config = config_table({.port = 7001,
-                                 .bind = "127.0.0.1",
-                                 .dir = "/data",
-                                 .log_level = "notice",
-                                 .max_clients = 10'000,
-                                 .client_query_buffer_limit = 1u << 20,
-                                 .read_mode = "quorum",
-                                 .idle_timeout_s = 0});
+    made->config =
+        std::make_shared<ServerConfig>(ConfigFacts{.port = 7001, .bind = "127.0.0.1", .dir = "/data"});
     environment = std::move(made);
     session = connect();
   }

@@ -31,14 +31,18 @@ TEST(Session, RefusesWhatItDoesNotKnow) {
   EXPECT_EQ(s.registry->totals().commands, 0u) << "what is refused here is not processed";
 }
 
-TEST(Session, SelectKnowsOneDatabase) {
+TEST(Session, SelectKnowsSixteenDatabases) {
   Server s;
   EXPECT_EQ(s.says("SELECT 0"), "+OK\r\n");
-  EXPECT_EQ(s.says("SELECT 1"), "-ERR DB index is out of range\r\n");
+  EXPECT_EQ(s.says("SELECT 15"), "+OK\r\n");
+  EXPECT_EQ(s.says("SELECT 16"), "-ERR DB index is out of range\r\n");
   EXPECT_EQ(s.says("SELECT -1"), "-ERR DB index is out of range\r\n");
   EXPECT_EQ(s.says("SELECT abc"), "-ERR value is not an integer or out of range\r\n");
   EXPECT_EQ(s.says("SELECT 3000000000"),
             "-ERR value is out of range, value must between -2147483648 and 2147483647\r\n");
+  EXPECT_EQ(s.session->info().database, 15);
+  s.says("RESET");
+  EXPECT_EQ(s.session->info().database, 0);
 }
 
 TEST(Session, QuitClosesAfterItsReply) {

@@ -48,6 +48,9 @@ struct ClientSocketTest : testing::Test {
     last_error = got == 0 ? 0 : errno;
     return all;
   }
+  void limit_backlog(std::uint64_t bytes) {
+    *shared->options.environment->config = ServerConfig({.limits = {.max_backlog_bytes = bytes}});
+  }
   void ready(std::uint32_t events) { socket->ready(events, buffer); }
   void answer_all(const std::string& text) {
     for (const auto& command : shared->requests.take()) {
@@ -101,8 +104,21 @@ TEST_F(ClientSocketTest, WhatTheKernelDoesNotTakeLeavesLaterAndInOrder) {
   EXPECT_EQ(host.waits_for, ClientSocket::kReading);
 }
 
+TEST_F(ClientSocketTest, ABacklogAboveALoweredLimitGrowsNoMore) {
+  say("GET a\r\n");
+  ready(EPOLLIN);
+  answer_all(std::string(2'000'000, 'x'));
+  say("ECHO a\r\n");
+  ready(EPOLLIN);
+  limit_backlog(4);
+  say("ECHO b\r\n");
+  ready(EPOLLIN);
+  EXPECT_EQ(shared->registry->totals().backlog_bytes, 8u);
+  EXPECT_EQ(host.overflows, 1);
+}
+
 TEST_F(ClientSocketTest, WhileRepliesWaitInputIsReadAheadUpToTheLimit) {
-  shared->options.max_backlog_bytes = 10;
+  limit_backlog(10);
   const std::string large(2'000'000, 'x');
   say("GET a\r\n");
   ready(EPOLLIN);

@@ -75,8 +75,8 @@ struct RedisServerTest : testing::Test {
     RedisOptions options;
     options.admission = admission;
     options.replica = system.spawn(echo_replica, held, together);
-    options.max_clients = max_clients;
     options.environment = std::make_shared<const ServerEnvironment>();
+    *options.environment->config = ServerConfig({.limits = {.max_clients = max_clients}});
     replica = options.replica;
     auto spawned = spawn_redis_server(system, std::move(options));
     ASSERT_TRUE(spawned) << spawned.error();
