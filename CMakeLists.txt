@@ -46,6 +46,7 @@ find_package(tl-expected REQUIRED)
 find_package(xxHash REQUIRED)
 find_package(LZ4 REQUIRED)
 find_package(ISAL REQUIRED)
+find_package(SLEEF REQUIRED)
 
 include(KiwiTargets)
 add_subdirectory(messages)

@@ -30,6 +30,7 @@ kiwi_library(statemachine
     commands/dispatch.cpp
     commands/registry.cpp
     commands/common/arguments.cpp
+    commands/common/double_text.cpp
     commands/common/expiry_option.cpp
     commands/common/float_text.cpp
     commands/common/glob.cpp
@@ -51,6 +52,18 @@ kiwi_library(statemachine
     commands/sets/set_algebra.cpp
     commands/sets/sets_combine.cpp
     commands/sets/sets_members.cpp
+    commands/sorted_sets/algebra.cpp
+    commands/sorted_sets/combination.cpp
+    commands/sorted_sets/interval.cpp
+    commands/sorted_sets/members.cpp
+    commands/sorted_sets/pops.cpp
+    commands/sorted_sets/ranges.cpp
+    commands/sorted_sets/scores.cpp
+    commands/geo/geo_text.cpp
+    commands/geo/geohash.cpp
+    commands/geo/positions.cpp
+    commands/geo/search.cpp
+    commands/geo/search_request.cpp
     commands/keys/databases.cpp
     commands/keys/keys_expire.cpp
     commands/keys/keys_read.cpp
@@ -68,7 +81,9 @@ kiwi_library(statemachine
     redis/redis_machine_prompt.cpp
     redis/redis_machine_snapshots.cpp
     redis/redis_machine_write.cpp
-  LINK kiwi::messages kiwi::storage RocksDB::rocksdb-shared)
+  LINK kiwi::messages kiwi::storage RocksDB::rocksdb-shared SLEEF::sleef)
+# Replicas must round alike, whatever processor each was built for.
+set_source_files_properties(commands/geo/geohash.cpp PROPERTIES COMPILE_OPTIONS -ffp-contract=off)
 # One batch of a unity build for each folder: a new file does not move the others into other batches.
 get_target_property(sources kiwi_statemachine_objects SOURCES)
 foreach(source IN LISTS sources)

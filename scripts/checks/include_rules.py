@@ -72,6 +72,7 @@ EXTRA = {
     "messages/content_hash.cpp": {"xxhash.h"},
     "messages/salted_checksum.cpp": {"xxhash.h"},
     "storage/db/crc32c.cpp": {"isa-l/"},
+    "statemachine/commands/geo/geohash.cpp": {"sleef.h"},
     # The abort handler writes to file descriptor 2 itself.
     "messages/assert.cpp": {"posix"},
 }

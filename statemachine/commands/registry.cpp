@@ -37,6 +37,12 @@ std::vector<CommandSpec> declared_commands() {
       {list_element_commands(), kFeatureLevel3},
       {set_member_commands(), kFeatureLevel3},
       {set_combine_commands(), kFeatureLevel3},
+      {sorted_set_member_commands(), kFeatureLevel3},
+      {sorted_set_range_commands(), kFeatureLevel3},
+      {sorted_set_pop_commands(), kFeatureLevel3},
+      {sorted_set_algebra_commands(), kFeatureLevel3},
+      {geo_position_commands(), kFeatureLevel3},
+      {geo_search_commands(), kFeatureLevel3},
   };
   std::vector<CommandSpec> all;
   for (const auto& group : groups)

@@ -1,7 +1,6 @@
 #include "statemachine/types/sorted_set.hpp"
 
 #include <bit>
-#include <cmath>
 
 #include "statemachine/types/ordered_bytes.hpp"
 
@@ -10,8 +9,10 @@ namespace {
 
 constexpr std::uint64_t kSignBit = 1ull << 63;
 
+std::uint64_t score_bits(double score) { return score == 0 ? 0 : std::bit_cast<std::uint64_t>(score); }
+
 std::uint64_t sortable(double score) {
-  const auto bits = std::bit_cast<std::uint64_t>(score == 0 ? 0.0 : score);
+  const auto bits = score_bits(score);
   return (bits & kSignBit) != 0 ? ~bits : bits | kSignBit;
 }
 
@@ -28,8 +29,6 @@ double SortedSet::stored_score(std::string_view value) {
 }
 
 double SortedSet::score_at(const Tree::Cursor& at) {
-  if (!at.value().empty())
-    return -0.0;
   const auto bits = read_big_endian(at.key());
   return std::bit_cast<double>((bits & kSignBit) != 0 ? bits & ~kSignBit : ~bits);
 }
@@ -40,14 +39,17 @@ std::optional<double> SortedSet::score(std::string_view member) const {
 }
 
 bool SortedSet::set(std::string_view member, double score) {
-  const auto key = member_key(member);
-  const auto old = scores_.get(key);
-  if (old && stored_score(old->view()) == score)
-    return false;
+  const auto old = this->score(member);
+  if (old != score)
+    change(member, old, score);
+  return !old;
+}
+
+void SortedSet::change(std::string_view member, std::optional<double> old, double score) {
   if (old)
-    order_.erase(order_key(stored_score(old->view()), member));
-  order_.put(order_key(score, member), score == 0 && std::signbit(score) ? "-" : "");
-  return scores_.put(key, big_endian(std::bit_cast<std::uint64_t>(score)));
+    order_.erase(order_key(*old, member));
+  order_.put(order_key(score, member), {});
+  scores_.put(member_key(member), big_endian(score_bits(score)));
 }
 
 bool SortedSet::erase(std::string_view member) {
@@ -74,6 +76,22 @@ std::uint64_t SortedSet::rank_of(double score, std::string_view member) const {
 
 std::uint64_t SortedSet::rank_after(double score) const {
   return order_.rank_of(big_endian(sortable(score) + 1));
+}
+
+std::uint64_t SortedSet::lex_rank(std::string_view member) const {
+  if (size() == 0)
+    return 0;
+  if (const double lowest = score_at(at(0)); rank_after(lowest) == size())
+    return rank_of(lowest, member);
+  std::uint64_t low = 0;
+  for (auto high = size(); low < high;) {
+    const auto middle = low + (high - low) / 2;
+    if (member_at(at(middle)) < member)
+      low = middle + 1;
+    else
+      high = middle;
+  }
+  return low;
 }
 
 }  // namespace kiwi

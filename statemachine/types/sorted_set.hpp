@@ -1,8 +1,8 @@
 #pragma once
 
 // A sorted set. Tree 0 maps member_key(member) to be64(the bits of the score). Tree 1 has the order: its keys
-// are be64(the score's bits, changed so that they sort) | member. Both zeros sort as one there, and the value
-// is "-" for the negative one, else empty.
+// are be64(the score's bits, changed so that they sort) | member, and its values are empty. A negative zero
+// is stored as 0, as in a small sorted set of Redis.
 
 #include <cstdint>
 #include <optional>
@@ -25,6 +25,8 @@ class SortedSet {
   std::optional<double> score(std::string_view member) const;
   /// True: the member is new. An equal score changes nothing.
   bool set(std::string_view member, double score);
+  /// As set(), for a caller that knows the member's score: `old` must be what score() gives.
+  void change(std::string_view member, std::optional<double> old, double score);
   bool erase(std::string_view member);
   void erase_range(std::uint64_t rank, std::uint64_t count);
 
@@ -32,6 +34,9 @@ class SortedSet {
   std::uint64_t rank_of(double score, std::string_view member = {}) const;
   /// The number of elements with this score or a lower one.
   std::uint64_t rank_after(double score) const;
+  /// The number of members that are less than `member`. Means nothing unless the members ascend with their
+  /// ranks, as they do when all scores are equal.
+  std::uint64_t lex_rank(std::string_view member) const;
   /// In the order of score, then member.
   Tree::Cursor at(std::uint64_t rank) const { return order_.at(rank); }
   static std::string_view member_at(const Tree::Cursor& at) { return at.key().substr(sizeof(double)); }

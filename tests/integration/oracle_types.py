@@ -57,6 +57,8 @@ def contents(connection):
             value = connection.call(name, key, *map(str, options))
             if kind == "hash":
                 value = zip(value[::2], value[1::2])
+            if kind == "zset":  # as numbers: Redis keeps the sign of a zero in a large one
+                value = list(zip(value[::2], map(float, value[1::2])))
             found[database, key] = kind, sorted(value) if kind in ("hash", "set") else value
     return found
 

@@ -22,6 +22,12 @@ std::span<const CommandSpec> key_write_commands();
 std::span<const CommandSpec> key_read_commands();
 std::span<const CommandSpec> expire_commands();
 std::span<const CommandSpec> database_commands();
+std::span<const CommandSpec> sorted_set_member_commands();
+std::span<const CommandSpec> sorted_set_range_commands();
+std::span<const CommandSpec> sorted_set_pop_commands();
+std::span<const CommandSpec> sorted_set_algebra_commands();
+std::span<const CommandSpec> geo_position_commands();
+std::span<const CommandSpec> geo_search_commands();
 std::span<const CommandSpec> object_subcommands();
 
 }  // namespace kiwi

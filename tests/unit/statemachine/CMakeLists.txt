@@ -2,6 +2,8 @@ kiwi_test(statemachine_test
   SOURCES
     backup/backup_test.cpp
     engine/generation_test.cpp
+    commands/common/double_text_test.cpp
+    commands/geo/geohash_test.cpp
     commands/common/glob_test.cpp
     engine/key_memory_test.cpp
     commands/keys/keys_test.cpp
