@@ -48,14 +48,11 @@ Reply docs(const RedisCommand& command) {
   return Reply::map(std::move(out));
 }
 
-/// Calls `visit` for every command and, if `filtered`, for every subcommand: Redis lists subcommands only
-/// under a filter.
+/// Calls `visit` for every command and subcommand.
 template <class Visit>
-void for_each_listed(bool filtered, Visit visit) {
+void for_each_listed(Visit visit) {
   for (const auto& spec : all_commands()) {
     visit(spec);
-    if (!filtered || !spec.has_subcommands)
-      continue;
     for (const auto& sub : subcommands_of(spec.name)) visit(sub);
   }
 }
@@ -74,7 +71,7 @@ Reply list(const RedisCommand& command) {
       return syntax_error();
   }
   std::vector<Reply> out;
-  for_each_listed(filtered, [&](const CommandSpec& spec) {
+  for_each_listed([&](const CommandSpec& spec) {
     if (kind == "module")
       return;
     if (kind == "pattern" && !glob_matches(wanted, full_name(spec)))

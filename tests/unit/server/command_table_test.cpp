@@ -15,7 +15,7 @@ TEST(CommandTable, FindsEveryCommandInAnyCase) {
                    [](unsigned char c) { return std::toupper(c); });
     EXPECT_EQ(find_command_name(spec.name), &spec) << spec.name;
     EXPECT_EQ(find_command_name(upper), &spec) << spec.name;
-    EXPECT_EQ(find_command_name(upper + "x"), nullptr) << spec.name;
+    EXPECT_EQ(find_command_name(upper + "!"), nullptr) << spec.name;
     EXPECT_EQ(find_command_name(spec.name.substr(1)) == &spec, false);
   }
   EXPECT_EQ(find_command_name(""), nullptr);
