@@ -64,6 +64,16 @@ kiwi_library(statemachine
     commands/geo/positions.cpp
     commands/geo/search.cpp
     commands/geo/search_request.cpp
+    commands/streams/id_text.cpp
+    commands/streams/read_options.cpp
+    commands/streams/read_progress.cpp
+    commands/streams/stream_lookup.cpp
+    commands/streams/stream_replies.cpp
+    commands/streams/streams_groups.cpp
+    commands/streams/streams_info.cpp
+    commands/streams/streams_pending.cpp
+    commands/streams/streams_read.cpp
+    commands/streams/streams_write.cpp
     commands/keys/databases.cpp
     commands/keys/keys_expire.cpp
     commands/keys/keys_read.cpp

@@ -43,6 +43,11 @@ std::vector<CommandSpec> declared_commands() {
       {sorted_set_algebra_commands(), kFeatureLevel3},
       {geo_position_commands(), kFeatureLevel3},
       {geo_search_commands(), kFeatureLevel3},
+      {stream_write_commands(), kFeatureLevel3},
+      {stream_read_commands(), kFeatureLevel3},
+      {stream_pending_commands(), kFeatureLevel3},
+      {xgroup_commands(), kFeatureLevel3},
+      {xinfo_commands(), kFeatureLevel3},
   };
   std::vector<CommandSpec> all;
   for (const auto& group : groups)
@@ -135,6 +140,8 @@ std::span<const CommandSpec> subcommands_of(std::string_view container) {
       {"raft.digest", command_rows::kRaftDigestSubcommands},
       {"raft.node", command_rows::kRaftNodeSubcommands},
       {"raft.snapshot", command_rows::kRaftSnapshotSubcommands},
+      {"xgroup", xgroup_subcommands()},
+      {"xinfo", xinfo_subcommands()},
   };
   for (const auto& c : kContainers)
     if (is_word(container, c.name))

@@ -19,6 +19,7 @@ kiwi_test(statemachine_test
     redis/replay_test.cpp
     redis/simulated_test.cpp
     redis/snapshot_test.cpp
+    commands/streams/stream_parsers_test.cpp
     commands/strings/strings_test.cpp
     redis/time_test.cpp
     backup/verify_test.cpp
