@@ -74,6 +74,11 @@ kiwi_library(statemachine
     commands/streams/streams_pending.cpp
     commands/streams/streams_read.cpp
     commands/streams/streams_write.cpp
+    commands/bitmaps/bit_ranges.cpp
+    commands/bitmaps/bitfield.cpp
+    commands/hyperloglog/hll_estimate.cpp
+    commands/hyperloglog/hll_format.cpp
+    commands/hyperloglog/hyperloglog.cpp
     commands/keys/databases.cpp
     commands/keys/keys_expire.cpp
     commands/keys/keys_read.cpp

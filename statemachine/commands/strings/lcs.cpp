@@ -6,9 +6,13 @@
 
 #include "messages/limits.hpp"
 #include "statemachine/commands/common/text.hpp"
+#include "statemachine/types/string_value.hpp"
 
 namespace kiwi {
 namespace {
+
+constexpr std::uint64_t kCellsPerStep = 8;
+constexpr std::uint64_t kReplyValuesPerMatch = 8;
 
 struct Options {
   bool length = false;
@@ -72,12 +76,13 @@ Reply range(std::size_t first, std::size_t last) {
       {Reply::of(static_cast<std::int64_t>(first)), Reply::of(static_cast<std::int64_t>(last))});
 }
 
-Reply index_reply(const Trace& trace, const Options& options) {
+Reply index_reply(Transaction& tx, const Trace& trace, const Options& options) {
   std::vector<Reply> matches;
   for (const auto& match : trace.matches) {
     const auto length = static_cast<std::int64_t>(match.length());
     if (length < options.min_match_length)
       continue;
+    tx.budget().hold(kReplyValueBytes, kReplyValuesPerMatch);
     std::vector<Reply> parts = {range(match.a_first, match.a_last), range(match.b_first, match.b_last)};
     if (options.with_match_length)
       parts.push_back(Reply::of(length));
@@ -112,30 +117,33 @@ std::optional<Reply> parse(const RedisCommand& command, Options& options) {
   return std::nullopt;
 }
 
+StringValue operand(Transaction& tx, std::string_view key) {
+  auto record = tx.get(key);
+  if (record && record->meta.type != ValueType::string)
+    throw CommandError("ERR The specified keys must contain string values");
+  return {tx, key, std::move(record)};
+}
+
 }  // namespace
 
 Reply lcs(Transaction& tx, const RedisCommand& command) {
-  Bytes values[2];
-  for (std::size_t i = 0; i < 2; ++i) {
-    const auto record = tx.get(command.args[i + 1].view());
-    if (!record)
-      continue;
-    if (record->meta.type != ValueType::string)
-      return Reply::error("ERR The specified keys must contain string values");
-    values[i] = record->payload;
-  }
+  const auto first = operand(tx, command.args[1].view());
+  const auto second = operand(tx, command.args[2].view());
   Options options;
   if (auto error = parse(command, options))
     return *error;
-  const auto a = values[0].view();
-  const auto b = values[1].view();
-  if ((a.size() + 1) * (b.size() + 1) > kMaxBulkBytes / sizeof(std::uint32_t))
+  const auto cells = (first.size() + 1) * (second.size() + 1);
+  if (cells > kMaxBulkBytes / sizeof(std::uint32_t))
     return Reply::error("ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
-  const Table table(a, b);
+  tx.budget().expect_bytes(sizeof(std::uint32_t), cells);
+  tx.budget().work(cells / kCellsPerStep);
+  const auto a = first.whole();
+  const auto b = second.whole();
+  const Table table(a.view(), b.view());
   if (options.length)
     return Reply::of(table.at(a.size(), b.size()));
-  Trace trace(a, b, table);
-  return options.indexes ? index_reply(trace, options) : Reply::bulk(std::move(trace.text));
+  Trace trace(a.view(), b.view(), table);
+  return options.indexes ? index_reply(tx, trace, options) : tx.charged(Reply::bulk(std::move(trace.text)));
 }
 
 }  // namespace kiwi

@@ -7,32 +7,27 @@
 #include "statemachine/commands/common/float_text.hpp"
 #include "statemachine/commands/common/handler.hpp"
 #include "statemachine/commands/common/text.hpp"
+#include "statemachine/types/string_value.hpp"
 
 namespace kiwi {
 namespace {
 
-void put_changed(Transaction& tx, std::string_view key, Record record, StringEncoding encoding,
-                 std::string value) {
-  record.meta.encoding = encoding;
-  record.payload = Bytes(std::move(value));
-  tx.put(key, std::move(record));
+void put_plain(Transaction& tx, std::string_view key, const StringValue& old, StringEncoding encoding,
+               std::string_view text) {
+  tx.put(key, {{.encoding = encoding, .expire_at_ms = old.expire_at_ms()}, Bytes(nullptr, text)});
 }
 
 Reply add(Transaction& tx, std::string_view key, std::int64_t delta) {
-  auto record = tx.get(key);
-  std::int64_t value = 0;
-  if (record) {
-    if (record->meta.type != ValueType::string)
-      return errors::wrong_type();
-    const auto parsed = parse_integer(record->payload.view());
-    if (!parsed)
-      return errors::not_an_integer();
-    value = *parsed;
-  }
-  if (__builtin_add_overflow(value, delta, &value))
+  const StringValue old(tx, key);
+  const auto value = old.exists() ? parse_integer(old.whole().view()) : 0;
+  if (!value)
+    return errors::not_an_integer();
+  std::int64_t sum = 0;
+  if (__builtin_add_overflow(*value, delta, &sum))
     return Reply::error("ERR increment or decrement would overflow");
-  put_changed(tx, key, record.value_or(Record{}), StringEncoding::automatic, std::to_string(value));
-  return Reply::of(value);
+  put_plain(tx, key, old, StringEncoding::automatic, std::to_string(sum));
+  tx.notify(EventClass::string, "incrby", key);
+  return Reply::of(sum);
 }
 
 Reply incr(Transaction& tx, const RedisCommand& command) { return add(tx, command.args[1].view(), 1); }
@@ -52,10 +47,8 @@ Reply decrby(Transaction& tx, const RedisCommand& command) {
 
 Reply incrbyfloat(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
-  auto record = tx.get(key);
-  if (record && record->meta.type != ValueType::string)
-    return errors::wrong_type();
-  const auto value = record ? parse_float(record->payload.view()) : 0.0L;
+  const StringValue old(tx, key);
+  const auto value = old.exists() ? parse_float(old.whole().view()) : 0.0L;
   const auto delta = parse_float(command.args[2].view());
   if (!value || !delta)
     return Reply::error("ERR value is not a valid float");
@@ -63,28 +56,24 @@ Reply incrbyfloat(Transaction& tx, const RedisCommand& command) {
   if (std::isnan(sum) || std::isinf(sum))
     return Reply::error("ERR increment would produce NaN or Infinity");
   auto text = format_float(sum);
-  put_changed(tx, key, record.value_or(Record{}), StringEncoding::text, text);
+  put_plain(tx, key, old, StringEncoding::text, text);
+  tx.notify(EventClass::string, "incrbyfloat", key);
   return Reply::bulk(std::move(text));
 }
 
 Reply append(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
   const auto tail = command.args[2].view();
-  auto record = tx.get(key);
-  if (record && record->meta.type != ValueType::string)
-    return errors::wrong_type();
-  const auto encoding = record ? StringEncoding::raw : StringEncoding::automatic;
-  const auto old_bytes = record ? record->payload.size() : 0;
-  if (old_bytes + tail.size() > kMaxStringBytes)
+  StringValue value(tx, key);
+  const auto size = value.size() + tail.size();
+  if (size > kMaxStringBytes)
     return errors::string_too_long();
-  std::string value;
-  value.reserve(old_bytes + tail.size());
-  if (record)
-    value.append(record->payload.view());
-  value.append(tail);
-  const auto size = static_cast<std::int64_t>(value.size());
-  put_changed(tx, key, record.value_or(Record{}), encoding, std::move(value));
-  return Reply::of(size);
+  if (value.exists())
+    value.write(value.size(), tail);
+  else
+    put_plain(tx, key, value, StringEncoding::automatic, tail);
+  tx.notify(EventClass::string, "append", key);
+  return Reply::of(static_cast<std::int64_t>(size));
 }
 
 Reply setrange(Transaction& tx, const RedisCommand& command) {
@@ -95,21 +84,15 @@ Reply setrange(Transaction& tx, const RedisCommand& command) {
     return errors::not_an_integer();
   if (*offset < 0)
     return Reply::error("ERR offset is out of range");
-  auto record = tx.get(key);
-  if (record && record->meta.type != ValueType::string)
-    return errors::wrong_type();
-  const auto old_bytes = record ? record->payload.size() : 0;
-  if (part.empty())
-    return Reply::of(static_cast<std::int64_t>(old_bytes));
-  const auto begin = static_cast<std::uint64_t>(*offset);
-  if (begin > kMaxStringBytes || begin + part.size() > kMaxStringBytes)
-    return errors::string_too_long();
-  auto value = record ? record->payload.str() : std::string();
-  value.resize(std::max<std::size_t>(value.size(), begin + part.size()), '\0');
-  value.replace(begin, part.size(), part);
-  const auto size = static_cast<std::int64_t>(value.size());
-  put_changed(tx, key, record.value_or(Record{}), StringEncoding::raw, std::move(value));
-  return Reply::of(size);
+  StringValue value(tx, key);
+  if (!part.empty()) {
+    const auto begin = static_cast<std::uint64_t>(*offset);
+    if (begin + part.size() > kMaxStringBytes)
+      return errors::string_too_long();
+    value.write(begin, part);
+    tx.notify(EventClass::string, "setrange", key);
+  }
+  return Reply::of(static_cast<std::int64_t>(value.size()));
 }
 
 }  // namespace
@@ -202,7 +185,8 @@ std::span<const CommandSpec> number_commands() {
        .summary = "Adds text to the end of a string; a missing key counts as empty.",
        .since = "2.0.0",
        .group = "string",
-       .complexity = "O(N) with N the length of the resulting string",
+       .complexity =
+           "O(log N + M) with N the length of the string and M of the value; O(N) for the first edit",
        .arguments = "key:key value:string",
        .key_flags = "RW insert",
        .handler = append},
@@ -217,7 +201,8 @@ std::span<const CommandSpec> number_commands() {
        .summary = "Overwrites a part of a string, filling a gap with zero bytes.",
        .since = "2.2.0",
        .group = "string",
-       .complexity = "O(N) with N the length of the resulting string",
+       .complexity =
+           "O(log N + M) with N the length of the string and M of the value; O(N) for the first edit",
        .arguments = "key:key offset:integer value:string",
        .key_flags = "RW update",
        .handler = setrange},

@@ -1,68 +1,54 @@
 // Commands that read strings.
 
-#include <algorithm>
+#include <utility>
+#include <vector>
 
+#include "statemachine/commands/common/arguments.hpp"
 #include "statemachine/commands/common/handler.hpp"
 #include "statemachine/commands/common/reply_budget.hpp"
-#include "statemachine/commands/common/text.hpp"
 #include "statemachine/commands/strings/lcs.hpp"
+#include "statemachine/commands/strings/string_range.hpp"
+#include "statemachine/commands/strings/string_reply.hpp"
 
 namespace kiwi {
 namespace {
 
-Reply get(Transaction& tx, const RedisCommand& command) {
-  const auto record = tx.get(command.args[1].view());
-  if (!record)
-    return Reply::nil();
-  if (record->meta.type != ValueType::string)
-    return errors::wrong_type();
-  return Reply::bulk(record->payload);
-}
+Reply get(Transaction& tx, const RedisCommand& command) { return string_reply(tx, command.args[1].view()); }
 
 Reply mget(Transaction& tx, const RedisCommand& command) {
   std::vector<Reply> values;
   values.reserve(command.args.size() - 1);
   ReplyBudget budget;
   for (std::size_t i = 1; i < command.args.size(); ++i) {
-    const auto record = tx.get(command.args[i].view());
-    const bool is_string = record && record->meta.type == ValueType::string;
-    values.push_back(is_string ? Reply::bulk(record->payload) : Reply::nil());
-    if (!budget.take(values.back().text.size()))
-      return budget.error();
+    const auto key = command.args[i].view();
+    auto record = tx.get(key);
+    if (record && record->meta.type != ValueType::string)
+      record.reset();
+    const StringValue value(tx, key, std::move(record));
+    if (!budget.take(value.size()))
+      fail(budget.error().text.str());
+    values.push_back(tx.charged(value.exists() ? Reply::bulk(value.whole()) : Reply::nil()));
   }
   return Reply::array(std::move(values));
 }
 
 Reply strlen(Transaction& tx, const RedisCommand& command) {
-  const auto meta = tx.meta(command.args[1].view());
+  const auto key = command.args[1].view();
+  const auto meta = tx.meta(key);
   if (!meta)
     return Reply::of(0);
-  if (meta->type != ValueType::string)
-    return errors::wrong_type();
-  return Reply::of(static_cast<std::int64_t>(meta->payload_bytes));
+  const auto size = data_format::is_collection(*meta) ? StringValue(tx, key).size() : meta->payload_bytes;
+  return Reply::of(static_cast<std::int64_t>(size));
 }
 
 Reply getrange(Transaction& tx, const RedisCommand& command) {
-  auto start = parse_integer(command.args[2].view());
-  auto end = parse_integer(command.args[3].view());
-  if (!start || !end)
-    return errors::not_an_integer();
-  const auto record = tx.get(command.args[1].view());
-  if (!record)
+  const auto start = to_integer(command.args[2].view());
+  const auto end = to_integer(command.args[3].view());
+  const StringValue value(tx, command.args[1].view());
+  if (start < 0 && end < 0 && start > end)
     return Reply::bulk(Bytes());
-  if (record->meta.type != ValueType::string)
-    return errors::wrong_type();
-  const auto size = static_cast<std::int64_t>(record->payload.size());
-  if (*start < 0 && *end < 0 && *start > *end)
-    return Reply::bulk(Bytes());
-  // Below zero counts from the end; what still lies outside is cut off.
-  const auto first = std::max<std::int64_t>(0, *start < 0 ? size + *start : *start);
-  const auto last = std::min(size - 1, std::max<std::int64_t>(0, *end < 0 ? size + *end : *end));
-  if (size == 0 || first > last)
-    return Reply::bulk(Bytes());
-  const auto part = record->payload.view().substr(static_cast<std::size_t>(first),
-                                                  static_cast<std::size_t>(last - first + 1));
-  return Reply::bulk(record->payload.window(part));
+  const auto range = string_range(start, end, value.size());
+  return tx.charged(Reply::bulk(value.read(range.first, range.count)));
 }
 
 }  // namespace
@@ -126,7 +112,7 @@ std::span<const CommandSpec> string_read_commands() {
        .summary = "Reads a part of a string, by first and last position.",
        .since = "2.4.0",
        .group = "string",
-       .complexity = "O(N) with N the length of the stored string",
+       .complexity = "O(N) with N the length of the part if the string is chunked, else of the string",
        .arguments = "key:key start:integer end:integer",
        .key_flags = "RO access",
        .handler = getrange},
@@ -141,7 +127,7 @@ std::span<const CommandSpec> string_read_commands() {
        .summary = "Reads a part of a string; the old name of GETRANGE.",
        .since = "1.0.0",
        .group = "string",
-       .complexity = "O(N) with N the length of the stored string",
+       .complexity = "O(N) with N the length of the part if the string is chunked, else of the string",
        .arguments = "key:key start:integer end:integer",
        .key_flags = "RO access",
        .deprecated_since = "2.0.0",

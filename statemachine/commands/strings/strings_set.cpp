@@ -3,34 +3,39 @@
 #include "statemachine/commands/common/expiry_option.hpp"
 #include "statemachine/commands/common/handler.hpp"
 #include "statemachine/commands/common/text.hpp"
+#include "statemachine/commands/strings/string_reply.hpp"
 
 namespace kiwi {
 namespace {
 
-Record string_record(const Bytes& value, std::uint64_t deadline_ms = 0) {
-  Record record;
-  record.meta.expire_at_ms = deadline_ms;
-  record.payload = value;
-  return record;
+void put_string(Transaction& tx, std::string_view key, const Bytes& value, std::uint64_t deadline_ms = 0) {
+  tx.put(key, {{.expire_at_ms = deadline_ms}, value});
+  tx.notify(EventClass::string, "set", key);
 }
 
 struct SetOptions {
   bool only_if_missing = false;
   bool only_if_there = false;
+  std::optional<std::string_view> only_if_equal;
   bool keep_ttl = false;
   bool get = false;
   std::optional<ExpiryOption> expiry;
   std::string_view amount;
+
+  bool has_condition() const { return only_if_missing || only_if_there || only_if_equal; }
 };
 
-std::optional<SetOptions> parse_set_options(const RedisCommand& command) {
+std::optional<SetOptions> parse_set_options(const RedisCommand& command, std::uint16_t feature_level) {
   SetOptions options;
   for (std::size_t i = 3; i < command.args.size(); ++i) {
     const auto word = command.args[i].view();
-    if (is_word(word, "nx") && !options.only_if_there)
+    if (is_word(word, "nx") && !options.only_if_there && !options.only_if_equal)
       options.only_if_missing = true;
-    else if (is_word(word, "xx") && !options.only_if_missing)
+    else if (is_word(word, "xx") && !options.only_if_missing && !options.only_if_equal)
       options.only_if_there = true;
+    else if (is_word(word, "ifeq") && feature_level >= kFeatureLevel3 && !options.has_condition() &&
+             i + 1 < command.args.size())
+      options.only_if_equal = command.args[++i].view();
     else if (is_word(word, "get"))
       options.get = true;
     else if (is_word(word, "keepttl") && !options.expiry)
@@ -48,7 +53,7 @@ std::optional<SetOptions> parse_set_options(const RedisCommand& command) {
 }
 
 Reply set(Transaction& tx, const RedisCommand& command) {
-  const auto options = parse_set_options(command);
+  const auto options = parse_set_options(command, tx.feature_level());
   if (!options)
     return errors::syntax();
   std::uint64_t deadline_ms = 0;
@@ -59,23 +64,19 @@ Reply set(Transaction& tx, const RedisCommand& command) {
     deadline_ms = parsed.deadline_ms;
   }
   const auto key = command.args[1].view();
-  Reply old = Reply::nil();
-  std::optional<Meta> meta;
-  if (options->get) {
-    if (const auto record = tx.get(key)) {
-      if (record->meta.type != ValueType::string)
-        return errors::wrong_type();
-      meta = record->meta;
-      old = Reply::bulk(record->payload);
-    }
-  } else if (options->only_if_missing || options->only_if_there || options->keep_ttl) {
-    meta = tx.meta(key);
-  }
-  if ((options->only_if_missing && meta) || (options->only_if_there && !meta))
+  auto old = options->get ? string_reply(tx, key) : Reply::nil();
+  if (options->only_if_equal && !StringValue(tx, key).equals(*options->only_if_equal))
     return old;
-  if (options->keep_ttl && meta)
-    deadline_ms = meta->expire_at_ms;
-  tx.put(key, string_record(command.args[2], deadline_ms));
+  if (options->only_if_missing || options->only_if_there || options->keep_ttl) {
+    const auto meta = tx.meta(key);
+    if (meta ? options->only_if_missing : options->only_if_there)
+      return old;
+    if (options->keep_ttl && meta)
+      deadline_ms = meta->expire_at_ms;
+  }
+  put_string(tx, key, command.args[2], deadline_ms);
+  if (options->expiry)
+    tx.notify(EventClass::generic, "expire", key);
   return options->get ? old : Reply::ok();
 }
 
@@ -83,7 +84,7 @@ Reply setnx(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
   if (tx.meta(key))
     return Reply::of(0);
-  tx.put(key, string_record(command.args[2]));
+  put_string(tx, key, command.args[2]);
   return Reply::of(1);
 }
 
@@ -91,7 +92,8 @@ Reply set_with_ttl(Transaction& tx, const RedisCommand& command, TimeUnit unit) 
   auto parsed = parse_deadline(command.args[2].view(), {unit, false}, tx.now_ms(), command.args[0].view());
   if (parsed.error)
     return *parsed.error;
-  tx.put(command.args[1].view(), string_record(command.args[3], parsed.deadline_ms));
+  put_string(tx, command.args[1].view(), command.args[3], parsed.deadline_ms);
+  tx.notify(EventClass::generic, "expire", command.args[1].view());
   return Reply::ok();
 }
 
@@ -104,22 +106,30 @@ Reply psetex(Transaction& tx, const RedisCommand& command) {
 
 Reply getset(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
-  const auto old = tx.get(key);
-  if (old && old->meta.type != ValueType::string)
-    return errors::wrong_type();
-  tx.put(key, string_record(command.args[2]));
-  return old ? Reply::bulk(old->payload) : Reply::nil();
+  auto old = string_reply(tx, key);
+  put_string(tx, key, command.args[2]);
+  return old;
+}
+
+void delete_string(Transaction& tx, std::string_view key) {
+  tx.erase(key);
+  tx.notify(EventClass::generic, "del", key);
 }
 
 Reply getdel(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
-  const auto old = tx.get(key);
-  if (!old)
-    return Reply::nil();
-  if (old->meta.type != ValueType::string)
-    return errors::wrong_type();
-  tx.erase(key);
-  return Reply::bulk(old->payload);
+  auto old = string_reply(tx, key);
+  if (old.type != Reply::Type::nil)
+    delete_string(tx, key);
+  return old;
+}
+
+Reply delifeq(Transaction& tx, const RedisCommand& command) {
+  const auto key = command.args[1].view();
+  if (!StringValue(tx, key).equals(command.args[2].view()))
+    return Reply::of(0);
+  delete_string(tx, key);
+  return Reply::of(1);
 }
 
 struct GetexOptions {
@@ -152,12 +162,9 @@ Reply getex(Transaction& tx, const RedisCommand& command) {
   if (!options)
     return errors::syntax();
   const auto key = command.args[1].view();
-  auto record = tx.get(key);
-  if (!record)
+  const StringValue value(tx, key);
+  if (!value.exists())
     return Reply::nil();
-  if (record->meta.type != ValueType::string)
-    return errors::wrong_type();
-  auto reply = Reply::bulk(record->payload);
   std::uint64_t deadline_ms = 0;
   if (options->expiry) {
     auto parsed = parse_deadline(options->amount, *options->expiry, tx.now_ms(), command.args[0].view());
@@ -165,9 +172,14 @@ Reply getex(Transaction& tx, const RedisCommand& command) {
       return *parsed.error;
     deadline_ms = parsed.deadline_ms;
   }
-  if (options->expiry || (options->persist && record->meta.expire_at_ms != 0)) {
-    record->meta.expire_at_ms = deadline_ms;
-    tx.put(key, std::move(*record));
+  auto reply = tx.charged(Reply::bulk(value.whole()));
+  if (options->expiry || (options->persist && value.expire_at_ms() != 0)) {
+    tx.set_expiry(key, deadline_ms);
+    tx.notify(EventClass::generic,
+              options->persist            ? "persist"
+              : deadline_ms > tx.now_ms() ? "expire"
+                                          : "del",
+              key);
   }
   return reply;
 }
@@ -176,7 +188,7 @@ bool whole_pairs(const RedisCommand& command) { return command.args.size() % 2 =
 
 void put_pairs(Transaction& tx, const RedisCommand& command) {
   for (std::size_t i = 1; i < command.args.size(); i += 2)
-    tx.put(command.args[i].view(), string_record(command.args[i + 1]));
+    put_string(tx, command.args[i].view(), command.args[i + 1]);
 }
 
 Reply mset(Transaction& tx, const RedisCommand& command) {
@@ -212,7 +224,8 @@ std::span<const CommandSpec> string_write_commands() {
        .since = "1.0.0",
        .group = "string",
        .complexity = "O(1)",
-       .arguments = "key:key value:string condition:oneof?@2.6.12[nx=NX xx=XX] get?=GET@6.2.0 "
+       .arguments = "key:key value:string condition:oneof?@2.6.12[nx=NX xx=XX "
+                    "comparison-value:string=IFEQ@8.1.0] get?=GET@6.2.0 "
                     "expiration:oneof?[seconds:integer=EX@2.6.12 milliseconds:integer=PX@2.6.12 "
                     "unix-time-seconds:unix-time=EXAT@6.2.0 unix-time-milliseconds:unix-time=PXAT@6.2.0 "
                     "keepttl=KEEPTTL@6.0.0]",
@@ -343,6 +356,27 @@ std::span<const CommandSpec> string_write_commands() {
        .key_flags = "OW insert",
        .tips = "request_policy:multi_shard response_policy:agg_min",
        .handler = msetnx},
+  };
+  return kCommands;
+}
+
+std::span<const CommandSpec> compare_commands() {
+  static constexpr CommandSpec kCommands[] = {
+      {.name = "delifeq",
+       .arity = 3,
+       .place = CommandPlace::write,
+       .first_key = 1,
+       .last_key = 1,
+       .key_step = 1,
+       .flags = kFlagWrite | kFlagFast,
+       .categories = "@write @string @fast",
+       .summary = "Removes a key if it holds a given string.",
+       .since = "9.0.0",
+       .group = "string",
+       .complexity = "O(N) with N the length of the value",
+       .arguments = "key:key value:string",
+       .key_flags = "RM delete",
+       .handler = delifeq},
   };
   return kCommands;
 }

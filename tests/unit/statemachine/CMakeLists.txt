@@ -5,6 +5,7 @@ kiwi_test(statemachine_test
     commands/common/double_text_test.cpp
     commands/geo/geohash_test.cpp
     commands/common/glob_test.cpp
+    commands/hyperloglog/hll_format_test.cpp
     engine/key_memory_test.cpp
     commands/keys/keys_test.cpp
     machine_fixture.cpp

@@ -201,6 +201,12 @@ TEST_F(Strings, WrongCommandsInTheLogAreRepliesNotFailures) {
   EXPECT_EQ(machine->applied_state().applied.index, Index(2));
 }
 
+TEST_F(Strings, IfeqIsASyntaxErrorBelowFeatureLevel3) {
+  write("SET k old");
+  EXPECT_EQ(write("SET k new IFEQ old"), "(error) ERR syntax error");
+  EXPECT_EQ(read("GET k"), "\"old\"");
+}
+
 TEST_F(Strings, AReadInTheLogSeesTheEntriesBeforeIt) {
   auto first = machine.entry_of({"SET", "k", "v"});
   auto second = machine.entry_of({"GET", "k"});
