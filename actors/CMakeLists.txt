@@ -14,6 +14,8 @@ kiwi_library(actors
     net/poll_set.cpp
     raft_core/raft_address.cpp
     raft_core/raft_admin.cpp
+    raft_core/raft_forwarding.cpp
+    raft_core/raft_levels.cpp
     raft_core/raft_links.cpp
     raft_core/raft_room.cpp
     raft_core/raft_status.cpp
@@ -37,6 +39,7 @@ kiwi_library(actors
     peers/peer_server.cpp
     log_store/prompt_log_actor.cpp
     state_machine/prompt_machine_actor.cpp
+    raft_core/forwarder.cpp
     raft_core/raft_actor.cpp
     raft_core/raft_clients.cpp
     raft_core/raft_peers.cpp

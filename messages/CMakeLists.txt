@@ -2,6 +2,7 @@ kiwi_library(messages
   SOURCES
     assert.cpp
     cluster_id.cpp
+    apply_effects.cpp
     codec.cpp
     content_hash.cpp
     disk_room.cpp

@@ -17,12 +17,26 @@ struct RedisCommand {
   friend bool operator==(const RedisCommand&, const RedisCommand&) = default;
 };
 
+/// Makes a write take effect at most once, however often its node sends it to a leader. A node opens a
+/// session through the log, which ends its earlier one, and numbers its writes. A write is executed only if
+/// it is the next one of an open session.
+struct SessionHeader {
+  static constexpr const char* name = "SessionHeader";
+  NodeId node;                 // 0: the request belongs to no session
+  Index session;               // the entry that opened it; 0: this request opens one
+  std::uint64_t sequence = 0;  // in an opening request: a nonce, so that a copy of it opens no second session
+  std::uint64_t lowest_awaited = 0;  // the node has given up on the writes below: they are not waited for
+  auto fields() { return std::tie(node, session, sequence, lowest_awaited); }
+  friend bool operator==(const SessionHeader&, const SessionHeader&) = default;
+};
+
 /// What a client wants replicated. Travels in an entry's payload (codec.hpp: encode_request).
 struct ClientRequest {
   static constexpr const char* name = "ClientRequest";
   RedisCommand command;
-  std::uint8_t database = 0;  // below kDatabases; others than 0 need feature level 3
-  auto fields() { return std::tie(command, database); }
+  std::uint8_t database = 0;   // below kDatabases; others than 0 need feature level 3
+  SessionHeader session = {};  // needs feature level 3
+  auto fields() { return std::tie(command, database, session); }
   friend bool operator==(const ClientRequest&, const ClientRequest&) = default;
 };
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "messages/apply_effects.hpp"
 #include "messages/bytes.hpp"
 #include "messages/ids.hpp"
 #include "messages/membership.hpp"
@@ -25,9 +26,10 @@ struct ClientCommand {
   std::uint64_t client = 0;
   std::uint64_t slot = 0;
   CommandMode mode = CommandMode::write;
-  Bytes payload;      // an encoded ClientRequest
-  bool fast = false;  // a read that takes no longer than a lookup of its keys
-  auto fields() { return std::tie(client, slot, mode, payload, fast); }
+  Bytes payload;          // an encoded ClientRequest
+  bool fast = false;      // a read that takes no longer than a lookup of its keys
+  bool any_node = false;  // a follower forwards it even where it redirects other commands
+  auto fields() { return std::tie(client, slot, mode, payload, fast, any_node); }
 };
 
 /// How a command ended. Safety rule 9: refusals surely did nothing; `unknown` may have happened or may yet.
@@ -54,14 +56,17 @@ struct Answer {
   AnswerKind kind = AnswerKind::done;
   Reply reply;
   NodeAddress leader;  // for not_leader
-  auto fields() { return std::tie(client, slot, kind, reply, leader); }
+  Index index = {};    // for done: of its entry, or what was applied when it was read
+  auto fields() { return std::tie(client, slot, kind, reply, leader, index); }
 };
 
 struct Answers {
   static constexpr const char* name = "Answers";
   std::vector<Answer> answers;
   std::uint64_t sent_us = 0;  // by the clock of StageTimes; 0: not measured. Never leaves the process.
-  auto fields() { return std::tie(answers); }
+  /// For a port that listens (Submit::listens). No later than the answers of the same entries.
+  ApplyEffects effects = {};
+  auto fields() { return std::tie(answers, effects); }
 };
 
 }  // namespace kiwi

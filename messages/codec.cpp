@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <exception>
 #include <limits>
@@ -26,6 +27,10 @@ inline void check_known(Reply::Type type) {
 inline void check_known(InstallState state) {
   if (state > InstallState::not_needed)
     throw cereal::Exception("unknown state of an install");
+}
+inline void check_known(AnswerKind kind) {
+  if (kind > AnswerKind::unknown)
+    throw cereal::Exception("unknown kind of answer");
 }
 inline void check_known(DiskRoom room) {
   if (room > DiskRoom::none)
@@ -150,6 +155,8 @@ inline std::size_t estimated_bytes(const PeerMessage& message) {
              sizeof(NodeId) * install->manifest.meta.membership.removed.size();
   else if (const auto* part = std::get_if<SnapshotPart>(&message))
     bytes += part->data.size() + kFrameFixedBytes;
+  else if (const auto* forward = std::get_if<ForwardRequest>(&message))
+    for (const auto& write : forward->writes) bytes += kRequestArgumentBytes + write.size();
   return bytes;
 }
 
@@ -216,7 +223,29 @@ void encode_request_to(const RedisCommand& command, std::string& out, std::uint8
 Bytes encode_request(const ClientRequest& request) {
   std::string out;
   encode_request_to(request.command, out, request.database);
+  Bytes encoded(std::move(out));
+  return request.session.node ? with_session(request.session, encoded) : encoded;
+}
+
+Bytes with_session(const SessionHeader& session, const Bytes& request) {
+  std::string out;
+  out.reserve(kSessionHeaderBytes + request.size());
+  Writer writer(out);
+  writer.write_plain(kSessionRequestVersion);
+  for (const auto number :
+       {session.node.value, session.session.value, session.sequence, session.lowest_awaited})
+    writer.write_plain(number);
+  out += request.view();
   return Bytes(std::move(out));
+}
+
+SessionHeader session_of(const Bytes& payload) {
+  if (payload.size() < kSessionHeaderBytes || payload.view()[0] != kSessionRequestVersion)
+    return {};
+  Reader reader(payload);
+  reader.take_plain<std::uint8_t>();
+  const auto take = [&] { return reader.take_plain<std::uint64_t>(); };
+  return {NodeId(take()), Index(take()), take(), take()};
 }
 
 Decoded<ClientRequest> decode_request(const Bytes& payload) {
@@ -224,8 +253,11 @@ Decoded<ClientRequest> decode_request(const Bytes& payload) {
     if (payload.size() > kMaxRequestBytes)
       throw cereal::Exception("request too large");
     Reader reader(payload);
-    reader.expect_version(kDatabaseRequestVersion);
     ClientRequest request;
+    request.session = session_of(payload);
+    if (request.session.node)
+      reader.take_plain<std::array<char, kSessionHeaderBytes>>();
+    reader.expect_version(kDatabaseRequestVersion);
     if (reader.version() == kDatabaseRequestVersion) {
       request.database = reader.take_plain<std::uint8_t>();
       if (request.database == 0 || request.database >= kDatabases)

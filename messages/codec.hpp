@@ -17,6 +17,7 @@
 //
 //   ClientRequest    [u8 1][fields], so: [u8 1][u32 count] and for each argument [u32 length][bytes]
 //                    for another database than 0: [u8 2][u8 database][u32 count] and the arguments
+//                    in a session: [u8 3][fields of the SessionHeader], then one of these two
 //   ClientResponse   [u8 1][fields]
 //   Membership       [u8 1 or 2][fields][u64 checksum64 of all before]; so are Vote, SnapshotMeta,
 //   SnapshotManifest Entry            [u8 1][u8 kind][u64 term][u64 index][u64 stamp_ms][payload][u64
@@ -71,6 +72,11 @@ void encode_request_to(const RedisCommand& command, std::string& out, std::uint8
 /// The size that encode_request would give for database 0, without encoding.
 std::uint64_t encoded_request_bytes(const RedisCommand& command);
 Decoded<ClientRequest> decode_request(const Bytes& payload);
+inline constexpr std::uint64_t kSessionHeaderBytes = 33;
+/// Requires an encoded request that belongs to no session.
+Bytes with_session(const SessionHeader& session, const Bytes& request);
+/// Looks at the header only. Its node is 0 if there is none.
+SessionHeader session_of(const Bytes& payload);
 
 std::string encode_response(const ClientResponse& response);
 Decoded<ClientResponse> decode_response(const Bytes& bytes);

@@ -33,6 +33,7 @@ constexpr std::uint8_t kWideMembershipVersion = 2;
 constexpr std::uint8_t kFeatureLevelVersion = 3;
 /// Of a request that names its database.
 constexpr std::uint8_t kDatabaseRequestVersion = 2;
+constexpr std::uint8_t kSessionRequestVersion = 3;
 constexpr std::size_t kLengthBytes = sizeof(std::uint32_t);
 constexpr std::size_t kChecksumBytes = sizeof(std::uint64_t);
 

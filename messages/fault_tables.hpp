@@ -96,6 +96,9 @@ struct MutantRow {
   X(dropped_pages_written,       "K94", "pages that were not written yet outlive their flushed database")                   \
   X(rollback_keeps_records,      "K95", "a rollback leaves the records of keys as the command changed them")                \
   X(random_by_node,              "K96", "the random numbers of an entry depend on what its node has done before")           \
+  X(duplicate_executed,          "K97", "a forwarded write that was sent twice is executed twice")                          \
+  X(watch_ignores_expiry,        "K98", "EXEC runs although a watched key has expired")                                     \
+  X(follower_read_early,         "K99", "a follower reads before it has applied the read index")                            \
   X(always_wrong,                "K19", "the canary: every 50th answer to a read of a string is another one")
 
 struct MarkRow {
@@ -192,6 +195,8 @@ struct MarkRow {
   X("apply.inline_missed",       "an inline batch needed the disk or too much work, and went to the machine's thread")   \
   X("apply.rolled_back",         "changes of a command, or of an inline batch, were undone")                             \
   X("data.range_dropped",        "a database or a large collection was dropped as a range of rows")                      \
+  X("forward.resent",            "a node sent unanswered writes to its leader again")                                    \
+  X("forward.skipped",           "a write of a session was a duplicate, or came after a gap or the session's end")       \
   X("apply.at_once",             "entries were applied on the core's own thread")                                        \
   X("apply.many",                "a batch of several entries was applied")                                           \
   X("apply.fetched",             "entries to be applied were read back from disk")                                   \

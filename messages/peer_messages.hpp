@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "messages/client_calls.hpp"
 #include "messages/disk_room.hpp"
 #include "messages/entry.hpp"
 #include "messages/ids.hpp"
@@ -157,10 +158,61 @@ struct TimeoutNowRequest {
   auto fields() { return std::tie(term); }
 };
 
+// Forwarding (actors/raft_core/forwarder.hpp), from feature level 3 on. These have no term: whoever leads may
+// serve them, and what they bring about is decided by the log or by a ReadIndex round.
+
+/// From a node to its leader. Even an empty one asks for entries and commit indexes without delay.
+struct ForwardRequest {
+  static constexpr const char* name = "ForwardRequest";
+  std::vector<Bytes> writes;     // to be proposed, each with a SessionHeader
+  std::uint64_t read_round = 0;  // not 0: asks for a read index
+  bool wants_tick = false;       // a read waits for a clock entry
+  auto fields() { return std::tie(writes, read_round, wants_tick); }
+};
+
+/// A read that began before `round` was asked for is linearizable once `at` is applied.
+struct ReadIndexResponse {
+  static constexpr const char* name = "ReadIndexResponse";
+  std::uint64_t round = 0;
+  Index at;
+  std::uint64_t now_ms = 0;
+  auto fields() { return std::tie(round, at, now_ms); }
+};
+
+/// The writes of one ForwardRequest from `first` to `last`, by their sequence numbers, were not proposed.
+struct ForwardRejection {
+  static constexpr const char* name = "ForwardRejection";
+  Index session;
+  std::uint64_t first = 0;
+  std::uint64_t last = 0;
+  AnswerKind kind = AnswerKind::no_leader;
+  auto fields() { return std::tie(session, first, last, kind); }
+};
+
+/// An operator's RAFT.* command, as it came. Sent once.
+struct AdminRequest {
+  static constexpr const char* name = "AdminRequest";
+  std::uint64_t id = 0;
+  Bytes command;  // an encoded ClientRequest
+  auto fields() { return std::tie(id, command); }
+};
+
+/// The fields of server/admin_call.hpp's AdminAnswer.
+struct AdminResponse {
+  static constexpr const char* name = "AdminResponse";
+  std::uint64_t id = 0;
+  AnswerKind kind = AnswerKind::done;
+  std::string problem;
+  bool try_again = false;
+  Index index;
+  auto fields() { return std::tie(id, kind, problem, try_again, index); }
+};
+
 /// The order is the wire's message number: append at the end only.
 using PeerMessage = std::variant<VoteRequest, VoteResponse, AppendRequest, AppendResponse, HeartbeatRequest,
                                  HeartbeatResponse, InstallSnapshotRequest, InstallSnapshotResponse,
-                                 TimeoutNowRequest, SnapshotFetch, SnapshotPart>;
+                                 TimeoutNowRequest, SnapshotFetch, SnapshotPart, ForwardRequest,
+                                 ReadIndexResponse, ForwardRejection, AdminRequest, AdminResponse>;
 
 /// First message of each connection, both ways. `reason` is empty unless the answer is a refusal.
 struct Hello {

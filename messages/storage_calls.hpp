@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "messages/apply_effects.hpp"
 #include "messages/entry.hpp"
 #include "messages/membership.hpp"
 #include "messages/reply.hpp"
@@ -166,7 +167,10 @@ struct Applied {
   std::uint64_t next_deadline_ms = 0;  // the earliest expiry that is known; 0: none (rule 8)
   Index durable;                       // what a crash now would come back to: the log may go up to there
   std::vector<StateAnswers> reads;     // of each ReadsBetween, in order
-  auto fields() { return std::tie(stamp, applied, stamp_ms, replies, next_deadline_ms, durable, reads); }
+  ApplyEffects effects = {};
+  auto fields() {
+    return std::tie(stamp, applied, stamp_ms, replies, next_deadline_ms, durable, reads, effects);
+  }
 };
 
 /// Asks for what is applied now to become durable in the background; answered at once, with what is durable

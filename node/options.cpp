@@ -106,6 +106,13 @@ void define_raft(CLI::App& app, NodeOptions& o) {
       "How often a leader sends new entries to deferred followers, which no majority needs; 0 defers none");
   add_number(app, "--max-feature-level", "N", o.max_feature_level, kBaseFeatureLevel, kNewestFeatureLevel,
              "The cluster activates no higher feature level; a lower value keeps a downgrade possible");
+  app.add_option(
+         "--follower-mode", o.follower_mode,
+         "What a node that does not lead does with writes and linearizable reads: redirect (MOVED) or "
+         "forward (it serves them, and waits through an election)")
+      ->transform(CLI::IsMember({"redirect", "forward"}, CLI::ignore_case))
+      ->option_text("MODE")
+      ->capture_default_str();
   app.add_option("--read-mode", o.read_mode,
                  "How a leader confirms a linearizable read: quorum (a ReadIndex round) or lease (by its "
                  "clock). Leases need the same mode, election timeout and heartbeat on all nodes; see "

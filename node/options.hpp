@@ -42,9 +42,10 @@ struct NodeOptions {
   std::uint16_t max_feature_level = kNewestFeatureLevel;
   std::uint32_t request_timeout_ms = 5000;
   std::uint32_t worker_threads = 1;
-  std::uint32_t background_nice = 10;  // background.hpp
-  std::string read_mode = "quorum";    // or "lease" (docs/guarantees.md)
-  std::uint64_t cache_bytes = 0;       // 0: by the memory there is (memory_limit.hpp)
+  std::uint32_t background_nice = 10;      // background.hpp
+  std::string follower_mode = "redirect";  // or "forward"
+  std::string read_mode = "quorum";        // or "lease" (docs/guarantees.md)
+  std::uint64_t cache_bytes = 0;           // 0: by the memory there is (memory_limit.hpp)
   // Compaction and snapshots (docs/architecture.md).
   std::uint64_t log_keep_bytes = 64ull << 20;
   std::uint64_t log_keep_entries = 1'000'000;

@@ -93,6 +93,8 @@ class Core {
   /// or this.
   bool extras_wait() const;
   void send_to_extras();
+  /// Leader: for so many ticks `peer` is not deferred, and hears of each commit at once.
+  void serve_promptly(NodeId peer, std::uint32_t ticks);
   void entries_read(std::uint64_t fetch_number, std::vector<Entry> entries);
   void read_failed(std::uint64_t fetch_number);
   /// The transport lost what it had queued for `peer` (link down, queue full): in-flight appends to it count
@@ -356,6 +358,7 @@ class Core {
   void rebuild_progress();
   void send_heartbeat(Progress& p);
   void broadcast_heartbeat();
+  void tell_commit(Progress& p);
   void replicate_to(Progress& p);
   void send_append(Progress& p, Index last);
   void send_entries(Progress& p, std::vector<Entry> entries, std::uint64_t bytes);
@@ -368,8 +371,8 @@ class Core {
   // raft/snapshots.cpp: Raft 7, and compaction
   void handle(NodeId from, InstallSnapshotRequest& m);
   void handle(NodeId from, const InstallSnapshotResponse& m);
-  void handle(NodeId, const SnapshotFetch&) {}  // not for the core
-  void handle(NodeId, const SnapshotPart&) {}
+  template <class Other>
+  void handle(NodeId, const Other&) {}  // the bytes of snapshots, and forwarding: not for the core
   void answer_offer(InstallState state, std::string reason);
   void refuse_offer(NodeId from, const InstallSnapshotRequest& m, std::string reason);
   Index least_for(const Progress& p) const;

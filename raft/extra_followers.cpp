@@ -52,6 +52,13 @@ void Core::send_to_extras() {
     extras_.ask();
 }
 
+void Core::serve_promptly(NodeId peer, std::uint32_t ticks) {
+  if (Progress* p = role_ == Role::leader ? progress_of(peer) : nullptr) {
+    p->set_prompt_until(now_ticks_ + ticks);
+    p->set_extra(false);
+  }
+}
+
 void Core::nobody_is_extra() {
   for (Progress& p : progress_) p.set_extra(false);
 }
@@ -98,6 +105,8 @@ void Core::choose_extras(bool compared) {
   const bool only_reads =
       std::all_of(well.begin(), well.end(), [last](const Progress* p) { return p->match() == last; });
   std::stable_sort(well.begin(), well.end(), [&](const Progress* a, const Progress* b) {
+    if (a->prompt(now_ticks_) != b->prompt(now_ticks_))
+      return a->prompt(now_ticks_);
     if (a->match() != b->match())
       return a->match() > b->match();
     if (!compared)
@@ -109,6 +118,8 @@ void Core::choose_extras(bool compared) {
   nobody_is_extra();
   const std::size_t needed = membership().voters.size() / 2;
   for (std::size_t i = needed; i < well.size(); ++i) {
+    if (well[i]->prompt(now_ticks_))
+      continue;
     KIWI_MARK("follower.extra");
     well[i]->set_extra(true);
   }

@@ -97,9 +97,12 @@ void Core::tick_leader() {
     return;
   }
   // While nothing else is sent, followers learn of a commit at the next tick.
-  for (Progress& p : progress_)
-    if (p.sent_commit() < commit_for(p, commit_, log_))
-      send_heartbeat(p);
+  for (Progress& p : progress_) tell_commit(p);
+}
+
+void Core::tell_commit(Progress& p) {
+  if (p.sent_commit() < commit_for(p, commit_, log_))
+    send_heartbeat(p);
 }
 
 /// A leader whose data is lost serves nobody. Once another voter's log is level it steps down and stands
@@ -240,8 +243,8 @@ void Core::handle(NodeId from, const AppendResponse& m) {
       p->set_rose(extras_.acknowledged());
       advance_commit();
       // The next append, which says what is committed, comes later than to the others; who reads there waits.
-      if (p->extra() && p->sent_commit() < commit_for(*p, commit_, log_))
-        send_heartbeat(*p);
+      if (p->extra())
+        tell_commit(*p);
     }
     if (returns && p->state() == ProgressState::replicate && p->match() < commit_ && commit_ >= noop_)
       p->set_extra(options_.extra_backlog_bytes > 0);  // the others went on without it; until the next look

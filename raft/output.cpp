@@ -26,7 +26,11 @@ Output Core::take_output() {
       begin_round();
     }
     let_go();
-    for (Progress& p : progress_) replicate_to(p);
+    for (Progress& p : progress_) {
+      replicate_to(p);
+      if (p.prompt(now_ticks_))
+        tell_commit(p);
+    }
     if (extras_.take_due())
       look_for_extras();
   }

@@ -63,6 +63,9 @@ class Progress {
   void allow(std::uint64_t bytes) {
     allowance_ = std::min<std::int64_t>(allowance_, 0) + static_cast<std::int64_t>(bytes);
   }
+  /// Its clients wait for what it applies (Core::serve_promptly).
+  bool prompt(std::uint64_t now_ticks) const { return now_ticks < prompt_until_ticks_; }
+  void set_prompt_until(std::uint64_t ticks) { prompt_until_ticks_ = ticks; }
   /// When match rose last, in the order of all followers' acknowledgements.
   std::uint64_t rose() const { return rose_; }
   void set_rose(std::uint64_t number) { rose_ = number; }
@@ -207,6 +210,7 @@ class Progress {
   bool answered_ = false;
   FetchedEntries fetched_;
   bool extra_ = false;
+  std::uint64_t prompt_until_ticks_ = 0;
   std::int64_t allowance_ = 0;
   std::uint64_t rose_ = 0;
   std::uint16_t formats_ = 0;

@@ -30,6 +30,7 @@ struct AdminCall {
   /// id is bound to this instance or to none (rule 11). Then asking twice does no harm. 0: an operator asks.
   InstanceId instance;
   ClusterId cluster;
+  Bytes command;  // the operator's, as an encoded ClientRequest, for a node that forwards it; may be empty
 };
 
 struct AdminAnswer {

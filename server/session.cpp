@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "messages/assert.hpp"
+#include "messages/codec.hpp"
 #include "messages/key_slot.hpp"
 #include "messages/parse_address.hpp"
 #include "server/cluster.hpp"
@@ -134,6 +135,8 @@ Step Session::on_node(const CommandSpec& spec, const RedisCommand& command) {
     return NeedStatus{.with_stats = true, .with_heap = info_shows(command, "memory")};
   if (spec.container == "raft.node" || spec.name == "raft.transfer_leader" || spec.name == "join") {
     auto call = parse_admin_call(spec, command);
+    if (call && encoded_request_bytes(command) <= kMaxHelloBytes)
+      call->command = encode_request({command});
     return call ? Step(AskAdmin{&spec, std::move(*call)}) : Step(reply_now(std::move(call.error())));
   }
   if (spec.container == "raft.cluster")

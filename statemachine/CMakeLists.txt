@@ -14,7 +14,9 @@ kiwi_library(statemachine
     engine/write_back.cpp
     redis/digest.cpp
     redis/redis_machine_open.cpp
+    transaction/key_event.cpp
     transaction/page.cpp
+    transaction/transaction_effects.cpp
     transaction/collection.cpp
     transaction/transaction.cpp
     transaction/tree.cpp
@@ -27,7 +29,9 @@ kiwi_library(statemachine
     commands/command_arguments.cpp
     commands/command_docs.cpp
     commands/command_table.cpp
+    commands/connection_requests.cpp
     commands/dispatch.cpp
+    commands/publish.cpp
     commands/registry.cpp
     commands/common/arguments.cpp
     commands/common/double_text.cpp
@@ -93,6 +97,9 @@ kiwi_library(statemachine
     engine/key_memory.cpp
     engine/overlay.cpp
     redis/redis_machine.cpp
+    redis/redis_machine_commands.cpp
+    redis/sessions.cpp
+    redis/watches.cpp
     redis/redis_machine_prompt.cpp
     redis/redis_machine_snapshots.cpp
     redis/redis_machine_write.cpp

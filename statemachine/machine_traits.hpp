@@ -20,6 +20,9 @@ struct MachineTraits {
   /// The feature level that must be active before this payload is proposed or asked. Called on any thread,
   /// and only while the newest level is not active. Null: the base level.
   std::uint16_t (*level_of)(const Bytes& payload) = nullptr;
+  /// Its payloads are ClientRequests, and it executes those with a SessionHeader at most once: writes may be
+  /// forwarded.
+  bool has_sessions = false;
 };
 
 }  // namespace kiwi

@@ -56,16 +56,18 @@ struct StateStats {
   std::uint64_t keyspace_misses = 0;
   ScrubFigures scrub;
   std::vector<DatabaseStats> databases = {};  // by number; empty: all keys are in database 0
+  std::string keyspace_events = {};           // as CONFIG GET notify-keyspace-events shows it
   auto fields() {
     return std::tie(keys, keys_with_expiry, expired_keys, entries_applied, batches_applied, queries,
                     disk_bytes, memory_bytes, durable_applied, keyspace_hits, keyspace_misses, scrub,
-                    databases);
+                    databases, keyspace_events);
   }
 };
 
 struct ApplyResult {
   std::vector<Reply> replies;          // one per entry, in order
   std::uint64_t next_deadline_ms = 0;  // 0: nothing waits for time
+  ApplyEffects effects = {};
 };
 
 /// What apply_at_once() and query_at_once() give.

@@ -6,7 +6,8 @@ std::uint8_t lane_of(const PeerMessage& message) {
   return std::holds_alternative<AppendRequest>(message) ||
                  std::holds_alternative<InstallSnapshotRequest>(message) ||
                  std::holds_alternative<InstallSnapshotResponse>(message) ||
-                 std::holds_alternative<SnapshotPart>(message)
+                 std::holds_alternative<SnapshotPart>(message) ||
+                 std::holds_alternative<ForwardRequest>(message)
              ? kBulkLane
              : kControlLane;
 }

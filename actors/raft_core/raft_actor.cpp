@@ -10,6 +10,7 @@
 #include "actors/runtime/io_thread.hpp"
 #include "actors/storage_errors.hpp"
 #include "messages/assert.hpp"
+#include "messages/codec.hpp"
 #include "messages/fault_points.hpp"
 
 namespace kiwi {
@@ -17,6 +18,8 @@ namespace kiwi {
 void RaftState::start() {
   applied_stamp_ms = core->agreed_time_ms();
   logged_level = core->membership().feature_level;
+  forwarder.emplace(options.id, (options.raft.seed * 0x9e3779b97f4a7c15ull) ^ options.unix_clock_ms(),
+                    options.request_timeout_ms / options.tick_ms + 1);
   if (snapshots)
     self->send(snapshots, ConnectOutlet{caf::actor_cast<SnapshotOutlet>(self)});
   follow_membership();
@@ -34,6 +37,9 @@ void RaftState::tick() {
   read_clocks();
   core->tick();
   give_up_old();
+  tick_forwarder();
+  ticks_with_leader += core->leader() ? 1 : 0;
+  resume_postponed();
   end_unused_links();
   keep_time();
   drive();
@@ -61,9 +67,13 @@ void RaftState::drive_or_schedule() {
 
 void RaftState::drive() {
   drive_scheduled = false;
-  if (!stale_reads.empty())
+  if (!stale_reads.empty() || !forwarder->idle() || !listeners.empty() || !held.empty())
     core->apply_promptly();
-  for (auto out = core->take_output(); !out.empty() && !stopping; out = core->take_output()) {
+  drive_forwarder();
+  while (!stopping) {
+    auto out = core->take_output();
+    if (out.empty() && !drive_forwarder())
+      break;
     if (out.membership_changed && !supports_level())
       return;
     if (out.lost_leadership) {
@@ -86,6 +96,7 @@ void RaftState::drive() {
     for (auto token : out.failed_reads) {
       if (auto read = reading.take(token))
         refuse(read->origin, not_serving());
+      asked_rounds.erase(token);
     }
     if (out.state_changed)
       role_changed();
@@ -212,8 +223,10 @@ void RaftState::hand_out(std::vector<Entry> entries, const std::vector<raft::Rea
   };
   for (const auto& read : reads) {
     auto* found = reading.find(read.token);
-    if (found == nullptr)
+    if (found == nullptr) {
+      read_index_ready(read);
       continue;
+    }
     StateQuery query{read.token, read.now_ms, std::move(found->payload)};
     if (alone.after != read.at)
       send_alone();
@@ -249,6 +262,9 @@ void RaftState::apply(std::vector<Entry> entries, std::vector<ReadsBetween> read
   Applying batch;
   batch.last = entries.back().id.index;
   for (std::size_t i = 0; i < entries.size(); ++i) {
+    if (options.machine.has_sessions && entries[i].kind == EntryKind::command)
+      if (const auto header = session_of(entries[i].payload); header.node == options.id)
+        batch.forwarded.emplace_back(i, header);
     while (!waiting.empty() && waiting.front().index <= entries[i].id.index) {
       auto who = std::move(waiting.front());
       waiting.pop_front();
@@ -279,6 +295,8 @@ void RaftState::applied(Applied& m) {
   pace.applied(took);
   auto first = Index(m.applied.index.value + 1 - m.replies.size());
   for (auto& [i, who] : batch.waiting) answer(who.origin, ClientResponse{first + i, std::move(m.replies[i])});
+  forwarded_applied(batch, m);
+  tell_listeners(m.effects);
   applied_stamp_ms = m.stamp_ms;
   next_deadline_ms = m.next_deadline_ms;
   core->applied(m.applied.index);
@@ -288,6 +306,7 @@ void RaftState::applied(Applied& m) {
   for (auto& answers : m.reads) queries_answered(answers);
   release_held(m.stamp_ms);
   drain_expired();
+  resume_postponed();
   if (!deliver_answers())
     schedule_drive();
 }
@@ -347,7 +366,11 @@ void RaftState::fail(const caf::error& reason, StorageSubject subject, StorageVe
 void RaftState::stop(const caf::error& reason) {
   if (std::exchange(stopping, true))
     return;
+  resume_postponed(true);
   give_up_all(AnswerKind::unknown, AnswerKind::stopping);
+  forwarder->give_up_all(AnswerKind::stopping);
+  answer_forwarded();
+  tell_listeners(ApplyEffects::missed());
   for (auto& [debt, o] : std::exchange(owed, {}))
     o.promise.deliver(to_caf_error(o.at_the_end, NodeAddress{}));
   deliver_answers();

@@ -5,6 +5,8 @@
 //
 //   raft_actor.cpp    the driver loop and the behaviour
 //   raft_clients.cpp  commands in, answers out: who waits for what
+//   raft_forwarding.cpp  commands that a node serves whoever leads, and the leader's side of that
+//   raft_levels.cpp   commands that need a feature level which is not active
 //   raft_peers.cpp    who may speak to us
 //   raft_links.cpp    to whom we speak: links are made and ended as the membership says
 //   raft_address.cpp  this node's own address, when the membership changes it
@@ -14,6 +16,7 @@
 //   raft_status.cpp   what INFO and CLUSTER are made from
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -21,6 +24,7 @@
 #include <variant>
 #include <vector>
 
+#include "actors/raft_core/forwarder.hpp"
 #include "actors/raft_core/replica_options.hpp"
 #include "actors/raft_core/room_watch.hpp"
 #include "actors/raft_core/round_pace.hpp"
@@ -31,14 +35,6 @@ namespace kiwi {
 
 using ReplicaImpl = ReplicaActor::extend<caf::reacts_to<caf::tick_atom>, caf::reacts_to<caf::flush_atom>,
                                          caf::reacts_to<caf::forward_atom>>;
-
-/// A reply slot of a connection.
-struct ClientSlot {
-  ClientPort port;
-  std::uint64_t client = 0;
-  std::uint64_t slot = 0;
-  bool write = false;  // counted in RaftState::writers until it is answered
-};
 
 /// A tick of the leader's own (rule 8).
 struct OwnTick {};
@@ -80,6 +76,7 @@ struct RaftState {
   /// Entries handed to the state machine: how many, and who waits for which of them.
   struct Applying {
     std::vector<std::pair<std::size_t, Waiting>> waiting;
+    std::vector<std::pair<std::size_t, SessionHeader>> forwarded;  // by this node
     Index last;
     std::chrono::steady_clock::time_point handed{};
   };
@@ -103,6 +100,21 @@ struct RaftState {
   struct Outbox {
     ClientPort port;
     std::vector<Answer> answers;
+    ApplyEffects effects = {};
+  };
+  /// A node's request for a read index, while this leader confirms it.
+  struct AskedRound {
+    NodeId node;
+    std::uint64_t round = 0;
+  };
+  struct ForwardedAdmin {
+    std::uint64_t debt = 0;
+    std::uint64_t since_tick = 0;
+    bool is_marker = false;
+  };
+  struct Postponed {
+    std::uint64_t since_tick = 0;
+    std::function<void()> go_on;
   };
   /// About an entry of `peers`.
   struct Link {
@@ -170,6 +182,10 @@ struct RaftState {
 
   // --- raft_clients.cpp
   void submit(Submit& m);
+  void take_commands(Submit& m);
+  /// Nothing overtakes what is postponed.
+  template <class Work>
+  void now_or_postponed(bool early, Work work);
   caf::result<ClientResponse> propose(Propose& m);
   caf::result<ClientResponse> query(Query& m);
   caf::result<Index> digest_marker();
@@ -191,7 +207,8 @@ struct RaftState {
   void queries_answered(StateAnswers& m);
   void release_held(std::uint64_t stamp_ms);
   void write_ended(const ClientSlot& slot);
-  Outbox& outbox_for(const ClientSlot& slot);
+  Outbox& outbox_for(const ClientPort& port);
+  void tell_listeners(const ApplyEffects& effects);
   void answer(Origin& origin, ClientResponse response);
   void refuse(Origin& origin, AnswerKind kind);
   AnswerKind refusal_of(raft::Refusal refusal) const;
@@ -203,6 +220,37 @@ struct RaftState {
   /// wait for it (Submit::follows_up).
   bool deliver_answers();
   NodeAddress leader_address() const;
+
+  // --- raft_forwarding.cpp
+  bool can_forward() const;
+  bool goes_to_forwarder(const ClientCommand& command) const;
+  /// Sends what the forwarder has for the leader, and runs its reads. True: the core has new work.
+  bool drive_forwarder();
+  void answer_forwarded();
+  void tick_forwarder();
+  void forwarded_applied(const Applying& batch, Applied& result);
+  /// True: it was about forwarding.
+  bool take_forwarding(NodeId from, PeerMessage& message);
+  void serve_forward_request(NodeId from, ForwardRequest& request);
+  /// Nothing if the token is that of no such request.
+  void read_index_ready(const raft::ReadyRead& read);
+  /// To a peer, or to this node itself.
+  void send_forwarding(NodeId to, PeerMessage message);
+  bool forwards_admin() const;
+  void forward_admin(caf::response_promise promise, Bytes command, bool is_marker);
+  void serve_admin_request(NodeId from, const AdminRequest& request);
+  void admin_answered(const AdminResponse& response);
+
+  // --- raft_levels.cpp
+  bool lacks_level(const Bytes& payload) const;
+  /// A new cluster activates the newest level within some ticks. Meanwhile what needs it is postponed.
+  bool expects_activation() const;
+  /// Of a command that this node would serve itself.
+  bool needs_activation(const Bytes& payload) const;
+  bool must_postpone(const Submit& m) const;
+  void resume_postponed(bool all = false);
+  /// True: it was refused.
+  bool refuse_for_level(Origin& origin, const Bytes& payload);
 
   // --- raft_time.cpp
   /// Leader, once per tick: carries the time into the log when expiry or a clock step needs it.
@@ -336,6 +384,15 @@ struct RaftState {
   NodeAddress logged_address;          // this node's in the membership
   std::uint64_t applied_stamp_ms = 0;
   std::uint64_t next_deadline_ms = 0;
+
+  std::optional<Forwarder> forwarder;  // there from start() on
+  std::pair<Term, NodeId> forwards_to;
+  std::map<std::uint64_t, AskedRound> asked_rounds;         // by the token of the core's read
+  std::map<std::uint64_t, ForwardedAdmin> forwarded_admin;  // by AdminRequest::id
+  std::vector<ClientPort> listeners;                        // see Submit::listens
+  std::uint64_t asked_promptly_tick = 0;                    // when the leader last got a ForwardRequest
+  std::deque<Postponed> postponed;
+  std::uint64_t ticks_with_leader = 0;
 
   std::vector<Outbox> outbox;
   caf::actor_id follow_up_port = 0;                          // 0: none so far

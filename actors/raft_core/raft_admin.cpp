@@ -51,6 +51,12 @@ bool passes_soon(ChangeRefusal::Kind kind) {
 }  // namespace
 
 caf::result<AdminAnswer> RaftState::admin(AdminCall& m) {
+  // A node that asks for itself follows the redirection.
+  if (!m.command.empty() && !m.instance && m.what != AdminCall::What::join && forwards_admin()) {
+    auto promise = self->make_response_promise<AdminAnswer>();
+    forward_admin(promise, std::move(m.command), false);
+    return promise;
+  }
   read_clocks();
   switch (m.what) {
     case AdminCall::What::change:

@@ -5,14 +5,45 @@
 #include "actors/raft_core/raft_actor.hpp"
 #include "actors/replica_errors.hpp"
 #include "messages/assert.hpp"
+#include "messages/codec.hpp"
 #include "messages/fault_points.hpp"
 
 namespace kiwi {
+namespace {
+
+bool is_forwarded(const Origin& origin) {
+  const auto* slot = std::get_if<ClientSlot>(&origin);
+  return slot != nullptr && slot->forwarded;
+}
+
+}  // namespace
+
+template <class Work>
+void RaftState::now_or_postponed(bool early, Work work) {
+  if (early || !postponed.empty())
+    return postponed.push_back({now_ticks, std::move(work)});
+  read_clocks();
+  work();
+  schedule_drive();
+}
 
 void RaftState::submit(Submit& m) {
-  read_clocks();
   if (m.follows_up)
     follow_up_port = m.port.id();
+  if (const auto known = std::ranges::find(listeners, m.port); m.listens && known == listeners.end())
+    listeners.push_back(m.port);
+  else if (!m.listens && known != listeners.end())
+    listeners.erase(known);
+  if (must_postpone(m))
+    postponed.push_back({now_ticks, [this, later = std::move(m)]() mutable { take_commands(later); }});
+  else
+    take_commands(m);
+  deliver_answers();
+  drive_or_schedule();
+}
+
+void RaftState::take_commands(Submit& m) {
+  read_clocks();
   if (m.sent_us != 0) {
     note_stage(Stage::queue, m.sent_us);
     if (taken_us == 0)
@@ -20,6 +51,11 @@ void RaftState::submit(Submit& m) {
   }
   commands_since_write += m.commands.size();
   for (auto& command : m.commands) {
+    if (goes_to_forwarder(command)) {
+      forwarder->add({m.port, command.client, command.slot, false, true}, std::move(command.payload),
+                     command.mode, command.fast);
+      continue;
+    }
     Origin origin = ClientSlot{m.port, command.client, command.slot, command.mode == CommandMode::write};
     switch (command.mode) {
       case CommandMode::write:
@@ -41,8 +77,6 @@ void RaftState::submit(Submit& m) {
         break;
     }
   }
-  deliver_answers();
-  drive_or_schedule();
 }
 
 caf::result<ClientResponse> RaftState::propose(Propose& m) {
@@ -50,25 +84,31 @@ caf::result<ClientResponse> RaftState::propose(Propose& m) {
     if (auto reply = options.machine.reject(m.payload))
       return ClientResponse{Index(), std::move(*reply)};
   auto promise = self->make_response_promise<ClientResponse>();
-  read_clocks();
-  propose_for(promise, EntryKind::command, std::move(m.payload));
-  schedule_drive();
+  const bool early = needs_activation(m.payload);
+  now_or_postponed(early, [this, promise, payload = std::move(m.payload)]() mutable {
+    propose_for(promise, EntryKind::command, std::move(payload));
+  });
   return promise;
 }
 
 caf::result<ClientResponse> RaftState::query(Query& m) {
   auto promise = self->make_response_promise<ClientResponse>();
-  read_clocks();
-  if (m.stale)
-    stale_read_for(promise, std::move(m.payload));
-  else
-    read_for(promise, std::move(m.payload));
-  schedule_drive();
+  const bool early = needs_activation(m.payload);
+  now_or_postponed(early, [this, promise, query = std::move(m)]() mutable {
+    if (query.stale)
+      stale_read_for(promise, std::move(query.payload));
+    else
+      read_for(promise, std::move(query.payload));
+  });
   return promise;
 }
 
 caf::result<Index> RaftState::digest_marker() {
   auto promise = self->make_response_promise<Index>();
+  if (forwards_admin()) {
+    forward_admin(promise, encode_request({{{Bytes::copy_of("raft.digest")}}}), true);
+    return promise;
+  }
   read_clocks();
   propose_for(promise, EntryKind::digest, {});
   schedule_drive();
@@ -76,13 +116,15 @@ caf::result<Index> RaftState::digest_marker() {
 }
 
 void RaftState::propose_for(Origin origin, EntryKind kind, Bytes payload) {
+  auto* slot = std::get_if<ClientSlot>(&origin);
+  auto* writes = slot == nullptr ? nullptr : &writers[slot->client];
+  if (writes != nullptr)
+    ++writes->in_flight;
+  if (kind == EntryKind::command && refuse_for_level(origin, payload))
+    return;
   auto index = core->propose(kind, std::move(payload));
-  if (auto* slot = std::get_if<ClientSlot>(&origin)) {
-    auto& writes = writers[slot->client];
-    ++writes.in_flight;
-    if (index)
-      writes.last = *index;
-  }
+  if (writes != nullptr && index)
+    writes->last = *index;
   if (!index) {
     if (index.error() == raft::Refusal::overloaded)
       KIWI_MARK("write.refused_overloaded");
@@ -118,6 +160,8 @@ void RaftState::read_for(Origin origin, Bytes payload, bool fast) {
     refuse(origin, AnswerKind::overloaded);
     return;
   }
+  if (refuse_for_level(origin, payload))
+    return;
   Index own_last;  // rule 13: a read waits for its connection's earlier writes
   if (auto* slot = std::get_if<ClientSlot>(&origin)) {
     if (auto writes = writers.find(slot->client); writes != writers.end())
@@ -213,13 +257,16 @@ void RaftState::queries_answered(StateAnswers& m) {
     }
     ClientResponse response{m.applied, std::move(a.reply)};
     if (a.needs_tick_ms > applied_stamp_ms) {
-      if (core->role() != raft::Role::leader) {
+      if (core->role() != raft::Role::leader && !is_forwarded(read->origin)) {
         refuse(read->origin, not_serving());
         continue;
       }
       KIWI_MARK("read.held");
       held.push_back(Held{a.needs_tick_ms, read->since_tick, std::move(read->origin), std::move(response)});
-      propose_tick();
+      if (core->role() == raft::Role::leader)
+        propose_tick();
+      else
+        forwarder->want_tick();
     } else {
       answer(read->origin, std::move(response));
     }
@@ -233,25 +280,31 @@ void RaftState::release_held(std::uint64_t stamp_ms) {
     KIWI_MARK("read.released");
   for (auto h = due; h != held.end(); ++h) answer(h->origin, std::move(h->response));
   held.erase(due, held.end());
-  if (!held.empty())
+  if (!held.empty() && core->role() == raft::Role::leader)
     propose_tick();
 }
 
-RaftState::Outbox& RaftState::outbox_for(const ClientSlot& slot) {
+RaftState::Outbox& RaftState::outbox_for(const ClientPort& port) {
   // Nearly always there is one port, that of the server.
-  if (!outbox.empty() && outbox.back().port.id() == slot.port.id())
+  if (!outbox.empty() && outbox.back().port.id() == port.id())
     return outbox.back();
-  auto [position, is_new] = outbox_of.try_emplace(slot.port.id(), outbox.size());
+  auto [position, is_new] = outbox_of.try_emplace(port.id(), outbox.size());
   if (is_new)
-    outbox.push_back(Outbox{slot.port, {}});
+    outbox.push_back(Outbox{port, {}});
   return outbox[position->second];
+}
+
+void RaftState::tell_listeners(const ApplyEffects& effects) {
+  if (effects.concerns_clients())
+    for (const auto& port : listeners) outbox_for(port).effects.append(effects);
 }
 
 void RaftState::answer(Origin& origin, ClientResponse response) {
   if (auto* slot = std::get_if<ClientSlot>(&origin)) {
     write_ended(*slot);
-    outbox_for(*slot).answers.push_back(
-        Answer{slot->client, slot->slot, AnswerKind::done, std::move(response.reply), {}});
+    outbox_for(slot->port)
+        .answers.push_back(Answer{
+            slot->client, slot->slot, AnswerKind::done, std::move(response.reply), {}, response.index});
   } else if (auto* promise = std::get_if<caf::typed_response_promise<ClientResponse>>(&origin)) {
     promise->deliver(std::move(response));
   } else if (auto* marker = std::get_if<caf::typed_response_promise<Index>>(&origin)) {
@@ -271,7 +324,7 @@ void RaftState::refuse(Origin& origin, AnswerKind kind) {
       KIWI_MARK("write.unknown");
     write_ended(*slot);
     auto leader = kind == AnswerKind::not_leader ? leader_address() : NodeAddress{};
-    outbox_for(*slot).answers.push_back(Answer{slot->client, slot->slot, kind, {}, std::move(leader)});
+    outbox_for(slot->port).answers.push_back(Answer{slot->client, slot->slot, kind, {}, std::move(leader)});
   } else if (auto* promise = std::get_if<caf::typed_response_promise<ClientResponse>>(&origin)) {
     promise->deliver(to_caf_error(kind, leader_address()));
   } else if (auto* marker = std::get_if<caf::typed_response_promise<Index>>(&origin)) {
@@ -364,7 +417,11 @@ void RaftState::lost_leadership() {
              KIWI_MUTANT(lost_leadership_as_refusal) ? not_serving() : AnswerKind::unknown);
     waiting.pop_back();
   }
-  for (auto& h : std::exchange(held, {})) refuse(h.origin, not_serving());
+  for (auto& h : std::exchange(held, {}))
+    if (is_forwarded(h.origin))
+      held.push_back(std::move(h));
+    else
+      refuse(h.origin, not_serving());
 }
 
 void RaftState::give_up_all(AnswerKind writes, AnswerKind reads) {
@@ -383,8 +440,8 @@ bool RaftState::deliver_answers() {
   const auto sent_us = outbox.empty() ? 0 : now_us();
   bool followed_up = false;
   for (auto& box : outbox) {
-    followed_up = followed_up || box.port.id() == follow_up_port;
-    self->send(box.port, Answers{std::move(box.answers), sent_us});
+    followed_up = followed_up || (box.port.id() == follow_up_port && !box.answers.empty());
+    self->send(box.port, Answers{std::move(box.answers), sent_us, std::move(box.effects)});
   }
   outbox.clear();
   outbox_of.clear();

@@ -14,7 +14,7 @@ void RaftState::from_peer(FromPeer& m) {
   read_clocks();
   heard_from(m.from);
   for (auto& message : m.messages)
-    if (!take_snapshot_traffic(m.from, message))
+    if (!take_snapshot_traffic(m.from, message) && !take_forwarding(m.from, message))
       core->step(m.from, std::move(message));
   drive_or_schedule();
 }
@@ -24,6 +24,8 @@ void RaftState::peer_up(NodeId peer) {
   if (at == connected.end() || *at != peer)
     connected.insert(at, peer);
   core->reachable(peer, unasked.erase(peer) > 0);
+  if (peer == core->leader())
+    forwarder->resend();
   schedule_drive();
 }
 

@@ -109,6 +109,8 @@ void RaftState::snapshot_received(SnapshotReceived& m) {
             installing_id = meta.snapshot_id;
             installed_membership = {meta.membership_id, meta.membership};
             core->installed(meta);
+            forwarder->entries_missed();
+            tell_listeners(ApplyEffects::missed());
             schedule_drive();
           },
           [this](const caf::error& e) { fail(e, StorageSubject::snapshot, StorageVerb::write); });

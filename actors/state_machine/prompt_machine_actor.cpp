@@ -45,7 +45,8 @@ caf::result<Applied> PromptMachineState::apply(ApplyBatch& batch) {
                      std::move(done->result.replies),
                      done->result.next_deadline_ms,
                      done->durable,
-                     {}};
+                     {},
+                     std::move(done->result.effects)};
     }
   }
   return pass<Applied>(batch);

@@ -32,6 +32,7 @@ Result<ApplyResult> StateMachineState::apply_and_read(ApplyBatch& batch, std::ve
     if (!done)
       return tl::unexpected(done.error());
     all.next_deadline_ms = done->next_deadline_ms;
+    all.effects.append(std::move(done->effects));
     std::move(done->replies.begin(), done->replies.end(), std::back_inserter(all.replies));
     return {};
   };
@@ -74,7 +75,8 @@ caf::result<Applied> StateMachineState::apply(ApplyBatch& batch) {
                  std::move(result->replies),
                  result->next_deadline_ms,
                  machine->durable_applied(),
-                 std::move(answers)};
+                 std::move(answers),
+                 std::move(result->effects)};
 }
 
 void StateMachineState::leave_aside() {

@@ -61,6 +61,11 @@ struct Describe {
     f["offset"] = std::to_string(m.offset);
     f["bytes"] = std::to_string(m.bytes);
   }
+  void operator()(const ForwardRequest& m) { f["entries"] = std::to_string(m.writes.size()); }
+  void operator()(const ReadIndexResponse& m) { f["index"] = to_string(m.at); }
+  void operator()(const ForwardRejection& m) { f["entries"] = std::to_string(m.last - m.first + 1); }
+  void operator()(const AdminRequest&) {}
+  void operator()(const AdminResponse& m) { f["index"] = to_string(m.index); }
   void operator()(const TimeoutNowRequest& m) { f["term"] = to_string(m.term); }
 };
 

@@ -170,8 +170,8 @@ class Verifier {
     switch (row.empty() ? '\0' : row.front()) {
       case data_format::kKeySpace:
       case data_format::kOtherKeySpace: {
-        ++report_.keys;
         const auto parts = data_format::parse_key_row(row);
+        report_.keys += parts && parts->keyspace == data_format::kSystemDatabase ? 0 : 1;
         data_format::Meta meta;
         std::string_view payload;
         if (!parts)

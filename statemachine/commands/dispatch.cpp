@@ -4,6 +4,7 @@
 
 #include "statemachine/commands/command_table.hpp"
 #include "statemachine/commands/common/text.hpp"
+#include "statemachine/commands/connection_requests.hpp"
 
 namespace kiwi {
 
@@ -30,7 +31,7 @@ Reply over_budget_error(const OverBudget& over) {
 }
 
 std::uint16_t level_of(const ClientRequest& request) {
-  if (request.database != 0)
+  if (request.database != 0 || connection_request_of(request.command) != ConnectionRequest::none)
     return kFeatureLevel3;
   const auto* spec = find_command_name(request.command.args[0].view());
   return spec == nullptr ? kBaseFeatureLevel : spec->level;

@@ -34,6 +34,7 @@ std::vector<CommandSpec> declared_commands() {
       {bit_field_commands(), kFeatureLevel3},
       {bit_range_commands(), kFeatureLevel3},
       {hyperloglog_commands(), kFeatureLevel3},
+      {publish_commands(), kFeatureLevel3},
       {hash_write_commands(), kFeatureLevel3},
       {hash_read_commands(), kFeatureLevel3},
       {list_queue_commands(), kFeatureLevel3},

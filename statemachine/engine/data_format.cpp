@@ -74,10 +74,10 @@ constexpr Spaces kKeys{kKeySpace, kOtherKeySpace};
 constexpr Spaces kExpiries{kExpirySpace, kOtherExpirySpace};
 
 bool has_only_first_database(const SystemState& state) {
-  for (KeyspaceId id = 0; id < kDatabases; ++id)
+  for (KeyspaceId id = 0; id < state.databases.size(); ++id)
     if (state.databases[id].id != id || (id != 0 && state.databases[id].keys != 0))
       return false;
-  return true;
+  return state.keyspace_events == 0;
 }
 
 }  // namespace
@@ -197,6 +197,7 @@ std::string encode_state(const SystemState& state) {
   add(state.next_version);
   if (is_short)
     return out;
+  add(state.keyspace_events);
   for (const auto& keyspace : state.databases) {
     add(keyspace.id);
     add(keyspace.keys);
@@ -207,7 +208,7 @@ std::string encode_state(const SystemState& state) {
 
 std::optional<SystemState> decode_state(std::string_view value) {
   const bool is_short = value.size() == kStateBytes;
-  if ((!is_short && value.size() != kStateBytes + std::size_t{kDatabases} * 3 * 8) ||
+  if ((!is_short && value.size() != kStateBytes + 8 + Databases().size() * 3 * 8) ||
       value[0] != (is_short ? kStateFormat : kStateWithDatabases))
     return std::nullopt;
   std::size_t at = 1;
@@ -225,10 +226,11 @@ std::optional<SystemState> decode_state(std::string_view value) {
   state.keys = take();
   state.keys_with_expiry = take();
   state.next_version = take();
+  state.databases[0] = {0, state.keys, state.keys_with_expiry};
   if (is_short)
-    state.databases[0] = {0, state.keys, state.keys_with_expiry};
-  else
-    for (auto& keyspace : state.databases) keyspace = {take(), take(), take()};
+    return state;
+  state.keyspace_events = take();
+  for (auto& keyspace : state.databases) keyspace = {take(), take(), take()};
   return state;
 }
 

@@ -12,6 +12,8 @@
 //   'c'    'c' be64(keyspace) be64(version) be64(page) a page of a collection (transaction/page.hpp)
 //   's'    's' "format"                                magic "kiwi-data", le32(format version)
 //          's' "membership"                            messages/codec.hpp: encode_membership
+//          's' "open_sessions"                         redis/sessions.hpp; no row if there is none
+//          's' "open_watches"                          redis/watches.hpp; likewise
 //          's' "state"                                 the SystemState, drawn below
 //
 //   record:  u8 kRecordFormat | u8 type | u8 flags | le64 written_ms | [le64 expire_at_ms] | [le64 version] |
@@ -22,8 +24,8 @@
 //            header and roots (transaction/collection.hpp)
 //   state:   u8 1 or 2 | le64 each of: applied term, applied index, clock_ms, membership term,
 //            membership index, keys, keys_with_expiry, next_version
-//            with 2, for each database: le64 each of keyspace, keys, keys_with_expiry
-//            1 stands for: database n is keyspace n, and all keys are in database 0
+//            with 2, le64 keyspace_events, and for each database: le64 each of keyspace, keys,
+//            keys_with_expiry 1 stands for: database n is keyspace n, and all keys are in database 0
 //
 // hash is XXH3-64 of the key's bytes, without a seed. Rows in hash order make a SCAN cursor a plain integer
 // that means the same on every node: the upper kCursorBits bits of the next hash. 48 bits stay below 2^53, so
@@ -31,8 +33,8 @@
 //
 // A database is a name for a keyspace. SWAPDB swaps names; a flushed database gets a new keyspace. A
 // collection gets a version with its first page. Both numbers are drawn from next_version (a keyspace's
-// plus kDatabases) and never used twice, so to delete either is to drop a range of rows, and RENAME moves the
-// record only.
+// plus kSystemDatabase) and never used twice, so to delete either is to drop a range of rows, and RENAME
+// moves the record only.
 //
 // What may never change without a new kFormatVersion: the spaces, the hash and its use, every layout above.
 // All rows are the same bytes on every node at the same applied index, which is what digests compare.
@@ -70,6 +72,8 @@ inline constexpr char kSystemSpace = 's';
 
 inline constexpr std::string_view kFormatRow = "sformat";
 inline constexpr std::string_view kMembershipRow = "smembership";
+inline constexpr std::string_view kSessionsRow = "sopen_sessions";
+inline constexpr std::string_view kWatchesRow = "sopen_watches";
 inline constexpr std::string_view kStateRow = "sstate";
 
 /// The values are part of the format: never renumber.
@@ -106,10 +110,13 @@ struct Keyspace {
   std::uint64_t keys = 0;
   std::uint64_t keys_with_expiry = 0;
 };
-using Databases = std::array<Keyspace, kDatabases>;
+/// One more, for scripts and function libraries. No client selects it, FLUSHALL keeps it, its keys do not
+/// expire and are not among SystemState::keys.
+inline constexpr std::uint8_t kSystemDatabase = kDatabases;
+using Databases = std::array<Keyspace, kSystemDatabase + 1>;
 constexpr Databases initial_databases() {
   Databases databases;
-  for (KeyspaceId id = 0; id < kDatabases; ++id) databases[id].id = id;
+  for (KeyspaceId id = 0; id < databases.size(); ++id) databases[id].id = id;
   return databases;
 }
 
@@ -121,6 +128,7 @@ struct SystemState {
   std::uint64_t keys = 0;              // of all databases: rows in spaces 'k' and 'K'
   std::uint64_t keys_with_expiry = 0;  // rows in spaces 'e' and 'E'
   std::uint64_t next_version = 1;
+  std::uint64_t keyspace_events = 0;  // transaction/key_event.hpp
   Databases databases = initial_databases();
 };
 

@@ -164,7 +164,7 @@ void Overlay::assign(Entry& entry, const Record* record) {
   now_->bytes += s.record.payload.size();
 }
 
-std::optional<std::uint64_t> Overlay::put(std::uint8_t database, std::string_view key, const Record& record) {
+Overlay::Replaced Overlay::put(std::uint8_t database, std::string_view key, const Record& record) {
   auto& keyspace = state_.databases[database];
   auto& entry = entry_of(keyspace, key);
   const auto& s = entry.slot;
@@ -174,8 +174,9 @@ std::optional<std::uint64_t> Overlay::put(std::uint8_t database, std::string_vie
   Record own{record.meta, Bytes::copy_of(record.payload.view())};
   own.meta.written_ms = state_.clock_ms;
   own.meta.payload_bytes = own.payload.size();
-  const auto replaced = begin_change(entry);
-  for (auto* keys : {&keyspace.keys, &state_.keys}) *keys += s.present ? 0 : 1;
+  const Replaced replaced{s.present ? std::optional(s.record.meta) : std::nullopt, begin_change(entry)};
+  keyspace.keys += s.present ? 0 : 1;
+  state_.keys += s.present || database == data_format::kSystemDatabase ? 0 : 1;
   for (auto* expiring : {&keyspace.keys_with_expiry, &state_.keys_with_expiry})
     *expiring = *expiring + (own.meta.expire_at_ms != 0 ? 1 : 0) - (deadline_of(s) != 0 ? 1 : 0);
   assign(entry, &own);
@@ -190,7 +191,7 @@ void Overlay::remove(Keyspace& keyspace, Entry& entry, Pages pages) {
     drop_pages(keyspace.id, entry.slot.record);
   begin_change(entry);
   --keyspace.keys;
-  --state_.keys;
+  state_.keys -= keyspace.id == data_format::kSystemDatabase ? 0 : 1;
   if (deadline_of(entry.slot) != 0) {
     KIWI_ASSERT(keyspace.keys_with_expiry > 0, "the number of deadlines fits the rows");
     --keyspace.keys_with_expiry;
@@ -235,7 +236,7 @@ void Overlay::drop_keyspace(std::uint8_t database) {
   note_drop({keyspace.id, 0}, {data_format::key_rows(keyspace.id), data_format::page_rows(keyspace.id)});
   state_.keys -= keyspace.keys;
   state_.keys_with_expiry -= keyspace.keys_with_expiry;
-  keyspace = {new_version() + kDatabases, 0, 0};
+  keyspace = {new_version() + data_format::kSystemDatabase, 0, 0};
 }
 
 void Overlay::note_drop(const Drop& drop, std::initializer_list<data_format::RowRange> rows) {
@@ -332,7 +333,7 @@ std::pair<std::uint8_t, std::uint64_t> Overlay::next_to_expire() {
 
 std::uint64_t Overlay::first_deadline() { return next_to_expire().second; }
 
-std::uint64_t Overlay::remove_expired(std::uint64_t limit) {
+std::uint64_t Overlay::remove_expired(std::uint64_t limit, const OnExpired& tell) {
   std::uint64_t removed = 0;
   for (; removed < limit; ++removed) {
     const auto [database, first] = next_to_expire();
@@ -345,6 +346,7 @@ std::uint64_t Overlay::remove_expired(std::uint64_t limit) {
     auto& entry = entry_of(keyspace, expiry->second);
     if (deadline_of(entry.slot) != expiry->first)
       throw_corruption("the index of deadlines names a key that has no such deadline");
+    tell(database, entry.key, entry.slot.record.meta);
     remove(keyspace, entry, Pages::drop);
   }
   return removed;

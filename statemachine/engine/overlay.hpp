@@ -65,13 +65,18 @@ class Overlay {
   void foresee(std::span<const std::uint64_t> hashes) const;
 
   /// Replaces whatever the key held; the pages of another version go. Sets written_ms. A deadline that has
-  /// passed already removes the key. Gives the bytes of what it replaces if this transaction wrote that.
-  std::optional<std::uint64_t> put(std::uint8_t database, std::string_view key, const Record& record);
+  /// passed already removes the key.
+  struct Replaced {
+    std::optional<Meta> stored;
+    std::optional<std::uint64_t> own_bytes;  // of its payload, if this transaction wrote it
+  };
+  Replaced put(std::uint8_t database, std::string_view key, const Record& record);
   /// Gives what was stored. The pages go too, unless another record takes them over or there are none.
   enum class Pages { drop, keep };
   std::optional<Meta> erase(std::uint8_t database, std::string_view key, Pages pages = Pages::drop);
   /// Removes up to `limit` keys whose deadline has passed, earliest first. Gives how many.
-  std::uint64_t remove_expired(std::uint64_t limit);
+  using OnExpired = std::function<void(std::uint8_t database, std::string_view key, const Meta&)>;
+  std::uint64_t remove_expired(std::uint64_t limit, const OnExpired& tell);
   /// The earliest deadline of all keys; 0: none has one.
   std::uint64_t first_deadline();
 
@@ -82,11 +87,13 @@ class Overlay {
   /// The same as data format 1 has it: keyspace 0 stays, empty. Cannot be rolled back.
   void erase_all();
 
+  void set_keyspace_events(std::uint64_t classes) { state_.keyspace_events = classes; }
+
   // --- Pages
   std::uint64_t new_version() { return state_.next_version++; }
   /// One that is missing is corruption.
   Bytes read_page(const data_format::PageId& id);
-  /// Keeps `page` without a copy. `is_new`: its number was never used. Gives what put() gives.
+  /// Keeps `page` without a copy. `is_new`: its number was never used. Gives Replaced::own_bytes.
   std::optional<std::uint64_t> write_page(const data_format::PageId& id, const Bytes& page, bool is_new);
   std::optional<std::uint64_t> erase_page(const data_format::PageId& id);
   const PageTraffic& page_traffic() const { return traffic_; }
@@ -149,7 +156,7 @@ class Overlay {
   /// With the payload if the key has pages.
   Entry& entry_of(const data_format::Keyspace& keyspace, std::string_view key);
   Entry& entry_of(const data_format::PageId& id, bool is_new);
-  /// Before each change of a slot. Gives what put() gives.
+  /// Before each change of a slot. Gives Replaced::own_bytes.
   std::optional<std::uint64_t> begin_change(Entry& entry);
   /// Null: absent. Keeps the expiry index and the bytes of the generation right, but no count of keys.
   void assign(Entry& entry, const Record* record);

@@ -16,6 +16,11 @@ void WriteBack::write() {
       rows.put(data_format::kFormatRow, content_.format_row);
       rows.put(data_format::kMembershipRow, *content_.membership_row);
     }
+    for (const auto& [row, value] : content_.client_rows)
+      if (value.empty())
+        rows.remove(row);
+      else
+        rows.put(row, value);
     if (!content_.state_row.empty())
       rows.put(data_format::kStateRow, content_.state_row);
   };

@@ -9,6 +9,8 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "messages/ids.hpp"
 #include "messages/storage_error.hpp"
@@ -29,6 +31,8 @@ class WriteBack {
     std::string state_row;  // empty: not written
     std::optional<std::string> membership_row;
     std::string format_row;  // written with membership_row
+    /// Rows that have changed, in their order, between the membership and the state. Empty: it is removed.
+    std::vector<std::pair<std::string_view, std::string>> client_rows;
     Index applied;
     std::uint64_t least_table_bytes = 0;  // a generation of so many becomes a table
   };

@@ -17,14 +17,6 @@
 namespace kiwi {
 namespace {
 
-/// Spreads numbers that differ little over all 64 bits (the finalizer of SplitMix64).
-std::uint64_t mix(std::uint64_t x) {
-  x += 0x9e3779b97f4a7c15ull;
-  x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9ull;
-  x = (x ^ (x >> 27)) * 0x94d049bb133111ebull;
-  return x ^ (x >> 31);
-}
-
 [[noreturn]] void damaged_entry(const Entry& entry, const std::string& what) {
   // Of the log: the data database is as good as before.
   throw StorageFailure({StorageSubject::log, StorageVerb::read, StorageKind::corruption,
@@ -32,20 +24,10 @@ std::uint64_t mix(std::uint64_t x) {
                         StorageOutcome::not_written});
 }
 
-/// Going on would let this replica diverge from those that know the command.
-[[noreturn]] void unknown_in_log(const Entry& entry, const RedisCommand& command) {
-  constexpr std::size_t kQuotedBytes = 32;
-  std::string name(command.args[0].view().substr(0, kQuotedBytes));
-  std::ranges::replace_if(
-      name, [](char c) { return c <= ' ' || c > '~' || c == '"'; }, '?');
-  throw StorageFailure({StorageSubject::log, StorageVerb::read, StorageKind::mismatch,
-                        "log entry " + to_string(entry.id) + " holds the command '" + name +
-                            "', which this version does not know; upgrade this node",
-                        StorageOutcome::not_written});
-}
-
 std::optional<Reply> reject_unknown(const Bytes& payload) {
   const auto request = decode_request(payload);
+  if (request && request->session.node)
+    return Reply::error("ERR only a node's own requests belong to a session");
   if (!request || find_handler(request->command.args[0].view()) != nullptr)
     return std::nullopt;
   return Reply::error(unknown_command_error(request->command));
@@ -56,10 +38,26 @@ std::uint16_t level_of_payload(const Bytes& payload) {
   return request ? level_of(*request) : kBaseFeatureLevel;
 }
 
-/// Every replica builds the replies of a whole batch. Each is bounded by its budget, but a batch of short
-/// entries could still ask for all the memory there is.
-class BatchReplies {
+/// Every replica builds the replies and effects of a whole batch. Those of each entry are bounded by its
+/// budget, but a batch of short entries could still ask for all the memory there is.
+class BatchLimits {
  public:
+  /// After each entry.
+  void bound(ApplyEffects& effects) {
+    constexpr std::size_t kMostReadyKeys = 1u << 20;
+    for (; messages_ < effects.messages.size(); ++messages_)
+      message_bytes_ += kMessageOverheadBytes + effects.messages[messages_].channel.size() +
+                        effects.messages[messages_].payload.size();
+    if (message_bytes_ > kMaxHeldBytes) {
+      effects.messages.clear();
+      effects.messages_lost = true;
+    }
+    if (effects.ready.size() > kMostReadyKeys) {
+      effects.ready.clear();
+      effects.all_ready = true;
+    }
+  }
+
   Reply take(Reply reply) {
     constexpr std::uint64_t kAlwaysKept = 4u << 10;
     const auto weight = weight_bytes(reply);
@@ -72,6 +70,8 @@ class BatchReplies {
 
  private:
   std::uint64_t weight_ = 0;
+  std::size_t messages_ = 0;
+  std::uint64_t message_bytes_ = 0;
 };
 
 /// An empty request for what is no command.
@@ -104,7 +104,8 @@ MachineTraits RedisMachine::traits() const {
   return {.steps_clock_back = true,
           .expires_in_slices = true,
           .reject = reject_unknown,
-          .level_of = level_of_payload};
+          .level_of = level_of_payload,
+          .has_sessions = true};
 }
 
 AppliedState RedisMachine::applied_state() const {
@@ -123,39 +124,17 @@ void RedisMachine::Impl::foresee(std::span<const Decoded<ClientRequest>> request
   overlay->foresee(std::span(hashes).first(keys));
 }
 
-Reply RedisMachine::Impl::apply_command(const Entry& entry, const Decoded<ClientRequest>& request) {
-  if (!request)
-    damaged_entry(entry, request.error().what);
-  const auto& command = request->command;
-  if (command.args.empty())
-    damaged_entry(entry, "a command without a name");
-  // At the base level an embedding application could propose one, and every version answers it alike.
-  if (membership.feature_level >= kFeatureLevel3 && find_handler(command.args[0].view()) == nullptr)
-    unknown_in_log(entry, command);
-  if (request->database != 0 && membership.feature_level < kFeatureLevel3)
-    return Reply::error("ERR DB index is out of range");
-  Budget whole;
-  const auto seed = entry.id.index.value + (KIWI_MUTANT(random_by_node) ? totals.queries : 0);
-  Transaction tx(
-      *overlay, inline_budget ? *inline_budget : whole,
-      {.seed = mix(seed), .feature_level = membership.feature_level, .database = request->database});
-  return run(tx, command);
-}
-
-Reply RedisMachine::Impl::run(Transaction& tx, const RedisCommand& command) const {
-  try {
-    return execute(tx, command);
-  } catch (const OverBudget& over) {
-    if (inline_budget)
-      throw;
-    return over_budget_error(over);
-  }
-}
-
 Reply RedisMachine::Impl::apply_entry(const Entry& entry, const Decoded<ClientRequest>& request) {
   KIWI_ASSERT(entry.id.index == state.applied.index + 1, "entries are applied in log order without gaps");
   state.clock_ms = std::max(state.clock_ms, entry.stamp_ms);
-  const auto expired = overlay->remove_expired(kMaxExpiredPerEntry);
+  const auto first_message = effects.messages.size();
+  const auto expired = overlay->remove_expired(
+      kMaxExpiredPerEntry, [this](std::uint8_t of_database, std::string_view key, const Meta& meta) {
+        add_key_event(state.keyspace_events, EventClass::expired, "expired", of_database, key,
+                      effects.messages);
+        if (meta.type == ValueType::stream)
+          effects.ready.push_back({ready_key_id(of_database, key), ReadyKey::kEverybody});
+      });
   if (expired > 0)
     KIWI_MARK("key.expired");
   totals.expired_keys += expired;
@@ -165,7 +144,9 @@ Reply RedisMachine::Impl::apply_entry(const Entry& entry, const Decoded<ClientRe
     case EntryKind::tick:
       break;
     case EntryKind::command:
-      reply = apply_command(entry, request);
+      if (!request)
+        damaged_entry(entry, request.error().what);
+      reply = apply_command(entry, *request);
       break;
     case EntryKind::membership: {
       auto decoded = decode_membership(entry.payload.view());
@@ -174,18 +155,23 @@ Reply RedisMachine::Impl::apply_entry(const Entry& entry, const Decoded<ClientRe
       membership = std::move(*decoded);
       membership_changed = true;
       state.membership_id = entry.id;
+      sessions.keep_only_members(membership);
+      sessions_changed = sessions_changed || membership.feature_level >= kFeatureLevel3;
       break;
     }
     case EntryKind::clock_step:
       // An expired key that is still stored would come back to life. The leader waits until none is left.
-      if (const auto first = overlay->first_deadline(); first == 0 || first > state.clock_ms)
+      if (const auto first = overlay->first_deadline(); first == 0 || first > state.clock_ms) {
+        watches.forget_expired(state.clock_ms);
         state.clock_ms = entry.stamp_ms;
+      }
       break;
     case EntryKind::digest:
       break;
     default:
       damaged_entry(entry, "unknown kind " + std::to_string(static_cast<int>(entry.kind)));
   }
+  for (auto& message : std::span(effects.messages).subspan(first_message)) message.index = entry.id.index;
   state.applied = entry.id;
   unwritten = true;
   ++totals.entries_applied;
@@ -206,13 +192,14 @@ Result<ApplyResult> RedisMachine::apply(const std::vector<Entry>& entries) {
     impl_->flush_if_asked();
     ApplyResult result;
     result.replies.reserve(entries.size());
-    BatchReplies replies;
+    BatchLimits limits;
     for (std::size_t next = 0; next < entries.size();) {
       const auto requests = decode_some(std::span(entries).subspan(next), Impl::kForeseen);
       impl_->foresee(requests);
       for (const auto& request : requests) {
         const auto& entry = entries[next++];
-        result.replies.push_back(replies.take(impl_->apply_entry(entry, request)));
+        result.replies.push_back(limits.take(impl_->apply_entry(entry, request)));
+        limits.bound(impl_->effects);
         impl_->destroy_some_old(request);
         if (entry.kind == EntryKind::digest) {
           impl_->commit();
@@ -226,34 +213,10 @@ Result<ApplyResult> RedisMachine::apply(const std::vector<Entry>& entries) {
       KIWI_MARK("apply.many");
     ++impl_->totals.batches_applied;
     result.next_deadline_ms = impl_->overlay->first_deadline();
+    result.effects = std::exchange(impl_->effects, {});
     impl_->overlay->release();
     return result;
   });
-}
-
-StateAnswer RedisMachine::Impl::answer(const StateQuery& query, const Decoded<ClientRequest>& request) {
-  ++totals.queries;
-  demand.query();
-  StateAnswer answered;
-  answered.token = query.token;
-  if (!request) {
-    answered.reply = Reply::error("ERR the query cannot be decoded: " + request.error().what);
-    return answered;
-  }
-  Budget whole;
-  Transaction tx(*overlay, inline_budget ? *inline_budget : whole,
-                 {.now_ms = query.now_ms,
-                  .seed = mix(mix(mix(state.applied.index.value) ^ query.now_ms) ^ query.token),
-                  .feature_level = membership.feature_level,
-                  .database = request->database,
-                  .is_query = true});
-  answered.reply = run(tx, request->command);
-  totals.keyspace_hits += tx.hits();
-  totals.keyspace_misses += tx.misses();
-  if (KIWI_MUTANT(always_wrong) && totals.queries % 50 == 0 && answered.reply.type == Reply::Type::bulk)
-    answered.reply = Reply::bulk(std::string("canary"));
-  answered.needs_tick_ms = tx.needs_tick_ms();
-  return answered;
 }
 
 Result<StateAnswer> RedisMachine::query(const StateQuery& query) {
@@ -341,7 +304,8 @@ StateStats RedisMachine::stats() const {
   stats.disk_bytes = impl_->database->disk_bytes();
   stats.memory_bytes = impl_->database->memory_bytes() + impl_->overlay->bytes() + impl_->cache.bytes();
   stats.durable_applied = impl_->database->durable();
-  for (const auto& keyspace : impl_->state.databases)
+  stats.keyspace_events = keyspace_events_text(impl_->state.keyspace_events);
+  for (const auto& keyspace : std::span(impl_->state.databases).first(kDatabases))
     stats.databases.push_back({keyspace.keys, keyspace.keys_with_expiry});
   stats.scrub = impl_->database->scrub_figures();
   return stats;

@@ -17,6 +17,8 @@
 #include "statemachine/engine/write_back.hpp"
 #include "statemachine/redis/digest.hpp"
 #include "statemachine/redis/redis_machine.hpp"
+#include "statemachine/redis/sessions.hpp"
+#include "statemachine/redis/watches.hpp"
 #include "statemachine/transaction/transaction.hpp"
 
 namespace kiwi {
@@ -38,10 +40,12 @@ struct RedisMachine::Impl {
   /// `request`: what a command's payload holds. begin_write_back_if_due(), or a commit for a digest, is the
   /// caller's.
   Reply apply_entry(const Entry& entry, const Decoded<ClientRequest>& request);
-  Reply apply_command(const Entry& entry, const Decoded<ClientRequest>& request);
+  Reply apply_command(const Entry& entry, const ClientRequest& request);
+  /// False: the entry is not to be executed.
+  bool admit(const Entry& entry, const SessionHeader& header);
   StateAnswer answer(const StateQuery& query, const Decoded<ClientRequest>& request);
   /// Turns a budget that runs out into the reply, unless it is the small one of an inline batch.
-  Reply run(Transaction& tx, const RedisCommand& command) const;
+  Reply run(Transaction& tx, const RedisCommand& command, Index index);
   /// After an entry or a query.
   void destroy_some_old(const Decoded<ClientRequest>& request);
   static constexpr std::size_t kForeseen = 16;
@@ -78,6 +82,10 @@ struct RedisMachine::Impl {
   data_format::SystemState state;
   Membership membership;
   bool membership_changed = false;
+  Sessions sessions;
+  bool sessions_changed = false;
+  Watches watches;
+  ApplyEffects effects;    // of the batch that is being applied
   bool unwritten = false;  // something was applied that no WriteBack has
   // Both hold on to the database while it is open: there from load() until install().
   std::optional<Overlay> overlay;

@@ -75,6 +75,15 @@ void RedisMachine::Impl::load(const Membership& initial) {
     membership_changed = membership_changed || !(membership == initial);
     membership = initial;
   }
+  const auto row_or_none = [&](std::string_view name) {
+    return database->get(name, value) ? value.ToStringView() : std::string_view();
+  };
+  auto open_sessions = Sessions::decode(row_or_none(kSessionsRow));
+  auto open_watches = Watches::decode(row_or_none(kWatchesRow));
+  if (!open_sessions || !open_watches)
+    refuse(StorageKind::corruption, database->dir() + ": the sessions or the watches cannot be decoded");
+  sessions = std::move(*open_sessions);
+  watches = std::move(*open_watches);
   database->set_durable(state.applied.index);
   overlay->load_first_deadline();
 }

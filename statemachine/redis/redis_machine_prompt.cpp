@@ -49,6 +49,7 @@ bool RedisMachine::Impl::attempt_inline(Work work) {
   const auto savepoint = overlay->savepoint();
   const auto totals_before = totals;
   const auto demand_before = demand;
+  const auto sessions_before = sessions;
   inline_budget.emplace(kInlineSteps, kInlineBytes);
   overlay->set_memory_only(true);
   bool done = false;
@@ -69,6 +70,8 @@ bool RedisMachine::Impl::attempt_inline(Work work) {
   overlay->roll_back(savepoint);
   totals = totals_before;
   demand = demand_before;
+  sessions = sessions_before;
+  effects = {};
   return false;
 }
 
@@ -111,6 +114,7 @@ std::optional<AppliedAtOnce> RedisMachine::apply_at_once(const std::vector<Entry
     if (!applied)
       return std::nullopt;
     KIWI_MARK("apply.at_once");
+    at_once.result.effects = std::exchange(impl.effects, {});
     for (const auto& request : requests) impl.destroy_some_old(request);
     ++impl.totals.batches_applied;
     at_once.applied = impl.state.applied;

@@ -57,6 +57,10 @@ void RedisMachine::Impl::begin_write_back() {
     content.membership_row = encode_membership(membership);
     content.format_row = data_format::encode_format(data_format::format_at(membership.feature_level));
   }
+  if (std::exchange(sessions_changed, false))
+    content.client_rows.emplace_back(data_format::kSessionsRow, sessions.encode());
+  if (auto row = watches.encode_if_changed())
+    content.client_rows.emplace_back(data_format::kWatchesRow, std::move(*row));
   content.applied = state.applied.index;
   content.least_table_bytes = least_table_bytes;
   content.changes = overlay->end_generation(write_back ? write_back->keys() : nullptr, 2 * most_unwritten);

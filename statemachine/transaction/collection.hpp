@@ -36,7 +36,7 @@ struct CollectionParts {
 /// Nothing: it is no payload of this type.
 std::optional<CollectionParts> parse_collection(data_format::ValueType type, const Bytes& payload);
 
-/// For a row of so many bytes that was just written. `replaced`: as Overlay::put() gives it.
+/// For a row of so many bytes that was just written. `replaced`: Overlay::Replaced::own_bytes.
 void charge_row(Budget& budget, std::uint64_t bytes, std::optional<std::uint64_t> replaced);
 
 class Collection final : private PageStore {
@@ -61,7 +61,6 @@ class Collection final : private PageStore {
   std::uint64_t pages() const { return pages_.in_use; }
 
   // For the transaction
-  std::uint64_t version() const { return meta_.version; }
   bool is_changed() const { return changed_; }
   /// Its payload lies in `buffer`. From then on the collection counts as unchanged.
   data_format::Record take_record(std::string& buffer);

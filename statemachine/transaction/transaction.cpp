@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <stdexcept>
+#include <tuple>
 
 #include "statemachine/engine/overlay.hpp"
 
@@ -25,14 +26,22 @@ Transaction::~Transaction() = default;
 Reply Transaction::run(Reply (*handler)(Transaction&, const RedisCommand&), const RedisCommand& command) {
   const auto savepoint = terms_.is_query ? std::nullopt : std::optional(rows_.savepoint());
   const auto bytes_left = budget_.bytes_left();
-  const auto events = terms_.events == nullptr ? 0 : terms_.events->size();
+  const auto messages = first_message_ = terms_.effects == nullptr ? 0 : terms_.effects->messages.size();
+  const auto changed =
+      terms_.changed == nullptr
+          ? std::tuple<std::size_t, std::uint32_t, std::uint32_t>()
+          : std::tuple(terms_.changed->keys.size(), terms_.changed->flushed, terms_.changed->swapped);
   const auto database = terms_.database;
   const auto undo = [&] {
     forget_collections();
     if (savepoint)
       rows_.roll_back(*savepoint);
-    if (terms_.events != nullptr)
-      terms_.events->resize(events);
+    if (terms_.effects != nullptr)
+      terms_.effects->messages.resize(first_message_ = messages);
+    if (terms_.changed != nullptr) {
+      terms_.changed->keys.resize(std::get<0>(changed));
+      std::tie(std::ignore, terms_.changed->flushed, terms_.changed->swapped) = changed;
+    }
     budget_.restore_bytes(bytes_left);
     terms_.database = database;
   };
@@ -73,6 +82,9 @@ void Transaction::swap_databases(std::uint8_t a, std::uint8_t b) {
   require_entry();
   finish_command();
   rows_.swap_databases(a, b);
+  terms_.effects->all_ready = true;
+  if (terms_.changed != nullptr && a != b)
+    terms_.changed->swapped |= 1u << a | 1u << b;
 }
 
 void Transaction::flush_database() {
@@ -82,11 +94,13 @@ void Transaction::flush_database() {
     return rows_.erase_all();
   charge_row(budget_, 0, std::nullopt);
   rows_.drop_keyspace(database());
+  terms_.effects->all_ready = true;
+  if (terms_.changed != nullptr)
+    terms_.changed->flushed |= 1u << database();
 }
 
 void Transaction::flush_all() {
-  flush_database();
-  for (std::uint8_t each = 0; each < kDatabases; ++each) rows_.drop_keyspace(each);
+  for (std::uint8_t each = 0; each < kDatabases; ++each) InDatabase(*this, each)->flush_database();
 }
 
 std::uint64_t Transaction::key_count() const { return rows_.state().databases[database()].keys; }
@@ -130,17 +144,25 @@ std::optional<Record> Transaction::get(std::string_view key) {
   return find(key, true);
 }
 
-void Transaction::put_in(std::uint8_t to_database, std::string_view key, const Record& record) {
+void Transaction::put_in(std::uint8_t to_database, std::string_view key, const Record& record,
+                         std::uint64_t ready) {
   require_entry();
   const auto replaced = rows_.put(to_database, key, record);
-  charge_row(budget_, record.payload.size(), replaced);
-  if (!replaced)
+  charge_row(budget_, record.payload.size(), replaced.own_bytes);
+  if (!replaced.own_bytes)
     budget_.hold(key.size());
+  const auto type = record.meta.type;
+  if (type == ValueType::list || type == ValueType::zset || type == ValueType::stream)
+    signal(to_database, key, ready);
+  else if (replaced.stored && replaced.stored->type == ValueType::stream)
+    signal(to_database, key, ReadyKey::kEverybody);
+  note_change(to_database, key, replaced.stored,
+              record.meta.expire_at_ms == 0 || record.meta.expire_at_ms > now_ms(), !replaced.own_bytes);
 }
 
 void Transaction::put(std::string_view key, const Record& record) {
   settle(key, true);
-  put_in(database(), key, record);
+  put_in(database(), key, record, ReadyKey::kEverybody);
 }
 
 bool Transaction::erase(std::string_view key) {
@@ -149,6 +171,7 @@ bool Transaction::erase(std::string_view key) {
   budget_.work(kLookupSteps + key.size() / kBytesPerStep);
   budget_.hold(Overlay::kRowOverheadBytes + key.size());
   const auto erased = rows_.erase(database(), key);
+  note_change(database(), key, erased, false, true);
   return erased && alive(*erased);
 }
 
@@ -166,7 +189,7 @@ void Transaction::rename(std::string_view from, std::string_view to) {
   const auto record = get(from);
   if (!record || from == to)
     throw std::logic_error("only a key that exists gets another name");
-  rows_.erase(database(), from, Overlay::Pages::keep);
+  note_change(database(), from, rows_.erase(database(), from, Overlay::Pages::keep), false, true);
   put(to, *record);
 }
 
@@ -176,10 +199,10 @@ void Transaction::copy(std::string_view from, std::uint8_t to_database, std::str
   if (!record)
     throw std::logic_error("only a key that exists is copied");
   if (record->meta.version == 0)
-    return put_in(to_database, to, *record);
+    return put_in(to_database, to, *record, ReadyKey::kEverybody);
   const auto copied = new_collection(to_database, record->meta.type);
   copied->copy_from(*collection_of(database(), *record));
-  store({to_database, std::string(to)}, *copied);
+  store({to_database, std::string(to)}, *copied, true);
 }
 
 std::unique_ptr<Collection> Transaction::collection_of(std::uint8_t of_database, const Record& record) {
@@ -216,21 +239,26 @@ Collection& Transaction::replace(std::string_view key, ValueType type) {
   return *replacements_.back().collection;
 }
 
-void Transaction::store(const Name& name, Collection& collection) {
+void Transaction::store(const Name& name, Collection& collection, bool replaces) {
   require_entry();
   const auto& [of_database, key] = name;
-  if (collection.exists() || collection.pages() != 0) {
-    std::string buffer;
-    put_in(of_database, key, collection.take_record(buffer));
+  std::string buffer;
+  if (collection.exists()) {
+    // To read from a group changes its stream, and must not wake the other readers: notify() wakes them.
+    const bool is_stream = collection.type() == ValueType::stream;
+    const auto ready = !is_stream ? collection.tree().size() : replaces ? ReadyKey::kEverybody : 0;
+    return put_in(of_database, key, collection.take_record(buffer), ready);
   }
-  if (collection.exists())
-    return;
-  // One that has freed its pages one by one leaves nothing to drop, whatever its old record says.
   const auto stored = rows_.find(of_database, key, false);
-  const bool freed = collection.pages() == 0 && stored && stored->meta.version == collection.version();
-  rows_.erase(of_database, key, freed ? Overlay::Pages::keep : Overlay::Pages::drop);
-  if (stored && alive(stored->meta) && terms_.events != nullptr)
-    terms_.events->push_back({EventClass::generic, "del", of_database, key});
+  // Its own record says which pages are left to drop, the stored one only which there were.
+  const auto record = collection.take_record(buffer);
+  if (record.meta.version != 0)
+    rows_.put(of_database, key, record);
+  rows_.erase(of_database, key);
+  budget_.hold(Overlay::kRowOverheadBytes + key.size());
+  note_change(of_database, key, stored ? std::optional(stored->meta) : std::nullopt, false, true);
+  if (stored && alive(stored->meta))
+    add_event(EventClass::generic, "del", of_database, key);
 }
 
 void Transaction::settle(std::string_view key, bool close) {
@@ -243,7 +271,7 @@ void Transaction::settle(std::string_view key, bool close) {
   const bool removed = collection.is_changed() && !collection.exists();
   if (collection.is_changed())
     store(found->first, collection);
-  if (close || (removed && collection.pages() != 0)) {
+  if (close || removed) {
     closed_.push_back(std::move(found->second));
     open_.erase(found);
   }
@@ -253,7 +281,7 @@ void Transaction::finish_command() {
   for (auto& [name, collection] : open_)
     if (collection->is_changed())
       store(name, *collection);
-  for (auto& [name, collection] : replacements_) store(name, *collection);
+  for (auto& [name, collection] : replacements_) store(name, *collection, true);
   forget_collections();
 }
 
@@ -286,10 +314,5 @@ Reply Transaction::charged(Reply reply) {
 }
 
 void Transaction::expect_values(std::uint64_t count) const { budget_.expect_bytes(kReplyValueBytes, count); }
-
-void Transaction::notify(EventClass kind, std::string_view event, std::string_view key) {
-  if (terms_.events != nullptr)
-    terms_.events->push_back({kind, event, database(), std::string(key)});
-}
 
 }  // namespace kiwi

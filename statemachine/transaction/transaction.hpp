@@ -25,6 +25,7 @@
 
 namespace kiwi {
 
+using data_format::kSystemDatabase;
 using data_format::Meta;
 using data_format::Record;
 using data_format::StringEncoding;
@@ -33,6 +34,14 @@ using data_format::ValueType;
 /// What the budget charges for each value in a reply, besides its bytes.
 inline constexpr std::uint64_t kReplyValueBytes = 80;
 
+/// What an entry has changed, for WATCH.
+struct ChangedKeys {
+  std::vector<std::pair<std::uint8_t, std::string>> keys;  // with their databases
+  // A bit for each database.
+  std::uint32_t flushed = 0;
+  std::uint32_t swapped = 0;
+};
+
 class Transaction {
  public:
   struct Terms {
@@ -40,8 +49,9 @@ class Transaction {
     std::uint64_t seed = 0;
     std::uint16_t feature_level = kBaseFeatureLevel;
     std::uint8_t database = 0;
-    bool is_query = false;                    // it must change nothing
-    std::vector<KeyEvent>* events = nullptr;  // takes those of notify(); null: nobody listens
+    bool is_query = false;            // it must change nothing
+    ApplyEffects* effects = nullptr;  // an entry needs it
+    ChangedKeys* changed = nullptr;   // null: no key is watched
   };
 
   /// `rows` and `budget` must outlive it.
@@ -111,6 +121,9 @@ class Transaction {
   /// transaction itself tells of new keys, and of keys that it removes for an empty collection.
   void notify(EventClass kind, std::string_view event, std::string_view key);
 
+  void publish(const Bytes& channel, const Bytes& payload, bool sharded);
+  void set_keyspace_events(std::uint64_t setting);
+
   /// Not 0: a query has taken a key for expired that is not yet by the machine's clock. Its reply may be told
   /// only once an entry with this timestamp is applied, so that no later leader shows the key again.
   std::uint64_t needs_tick_ms() const { return needs_tick_ms_; }
@@ -126,7 +139,7 @@ class Transaction {
 
   bool alive(const Meta& meta);
   std::optional<Record> find(std::string_view key, bool want_payload);
-  void store(const Name& name, Collection& collection);
+  void store(const Name& name, Collection& collection, bool replaces = false);
   /// Writes the record of the key's open collection, if it has one; with `close` it is not open any more.
   void settle(std::string_view key, bool close);
   void finish_command();
@@ -134,7 +147,13 @@ class Transaction {
   void require_entry() const;
   std::unique_ptr<Collection> collection_of(std::uint8_t database, const Record& record);
   std::unique_ptr<Collection> new_collection(std::uint8_t database, ValueType type);
-  void put_in(std::uint8_t database, std::string_view key, const Record& record);
+  /// `ready`: see ReadyKey::elements.
+  void put_in(std::uint8_t database, std::string_view key, const Record& record, std::uint64_t ready);
+  /// `stored`: what the key held before it was replaced or removed.
+  void note_change(std::uint8_t database, std::string_view key, const std::optional<Meta>& stored,
+                   bool exists, bool first_time);
+  void signal(std::uint8_t database, std::string_view key, std::uint64_t elements);
+  void add_event(EventClass kind, std::string_view event, std::uint8_t database, std::string_view key);
 
   Overlay& rows_;
   Budget& budget_;
@@ -147,6 +166,7 @@ class Transaction {
   std::shared_ptr<char[]> arena_;
   std::size_t arena_bytes_ = 0;
   std::size_t arena_used_ = 0;
+  std::size_t first_message_ = 0;  // of the running command
   std::uint64_t needs_tick_ms_ = 0;
   std::uint64_t hits_ = 0;
   std::uint64_t misses_ = 0;

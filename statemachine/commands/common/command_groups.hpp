@@ -39,6 +39,7 @@ std::span<const CommandSpec> sorted_set_pop_commands();
 std::span<const CommandSpec> sorted_set_algebra_commands();
 std::span<const CommandSpec> geo_position_commands();
 std::span<const CommandSpec> geo_search_commands();
+std::span<const CommandSpec> publish_commands();
 std::span<const CommandSpec> object_subcommands();
 
 }  // namespace kiwi

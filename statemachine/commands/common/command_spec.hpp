@@ -77,6 +77,11 @@ enum CommandFlag : std::uint32_t {
   kFlagNoscript = 1u << 9,
   kFlagAllowBusy = 1u << 10,
   kFlagBlocking = 1u << 11,
+  kFlagPubsub = 1u << 12,
+  kFlagSkipMonitor = 1u << 13,
+  kFlagSkipSlowlog = 1u << 14,
+  kFlagNoMandatoryKeys = 1u << 15,
+  kFlagNoMulti = 1u << 16,
 };
 
 }  // namespace kiwi

@@ -228,7 +228,7 @@ TEST(CodecHostile, UnknownEnumsBooleansAndMessageNumbersAreErrors) {
   EXPECT_EQ(decode_frame(frame_of(body)).error().what, "unknown message number");
 
   std::string response = encode_response({Index(1), Reply::nil()});
-  response[9] = 12;
+  response[9] = static_cast<char>(Reply::Type::push) + 1;
   EXPECT_EQ(decode_response(Bytes(std::move(response))).error().what, "unknown type of reply");
 }
 

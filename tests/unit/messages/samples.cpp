@@ -85,6 +85,11 @@ std::vector<PeerMessage> sample_peer_messages() {
       InstallSnapshotRequest{Term(4), sample_wide_manifest()},
       InstallSnapshotResponse{Term(4), InstallState::receiving, id, "3-1000-0123456789abcdef", 77, "why", 5},
       TimeoutNowRequest{Term(4)},
+      ForwardRequest{{Bytes(std::string("one")), Bytes(std::string("two"))}, 7, true},
+      ReadIndexResponse{7, Index(9), 1'700'000'000'789},
+      ForwardRejection{Index(5), 11, 12, AnswerKind::no_space},
+      AdminRequest{3, Bytes(std::string("request"))},
+      AdminResponse{3, AnswerKind::done, "why", true, Index(9)},
       SnapshotFetch{"3-1000-0123456789abcdef", 1, 65536, 4096},
       SnapshotPart{"3-1000-0123456789abcdef", 1, 65536, false, 6, PartCoding::lz4, 99,
                    Bytes(std::string("data\0\xff", 6))}};

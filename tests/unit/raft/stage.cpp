@@ -61,6 +61,10 @@ struct Describe {
   }
   std::string operator()(const SnapshotFetch&) const { return "fetch"; }
   std::string operator()(const SnapshotPart&) const { return "part"; }
+  template <class Forwarding>
+  std::string operator()(const Forwarding&) const {
+    return Forwarding::name;
+  }
   std::string operator()(const TimeoutNowRequest& m) const {
     return "time out now, term " + to_string(m.term);
   }

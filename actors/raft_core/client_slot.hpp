@@ -1,0 +1,18 @@
+#pragma once
+
+#include <cstdint>
+
+#include "actors/interfaces.hpp"
+
+namespace kiwi {
+
+/// A reply slot of a connection.
+struct ClientSlot {
+  ClientPort port;
+  std::uint64_t client = 0;
+  std::uint64_t slot = 0;
+  bool write = false;      // counted in RaftState::writers until it is answered
+  bool forwarded = false;  // it goes through the Forwarder, and does not depend on who leads
+};
+
+}  // namespace kiwi

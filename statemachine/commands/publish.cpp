@@ -1,0 +1,49 @@
+// PUBLISH is an entry, so that every node delivers the same messages in the same order. Only a connection
+// knows how many subscribers its node has: it puts that number in the place of the 0.
+
+#include "statemachine/commands/common/handler.hpp"
+
+namespace kiwi {
+namespace {
+
+template <bool kSharded>
+Reply publish(Transaction& tx, const RedisCommand& command) {
+  tx.publish(command.args[1], command.args[2], kSharded);
+  return Reply::of(0);
+}
+
+}  // namespace
+
+std::span<const CommandSpec> publish_commands() {
+  static constexpr CommandSpec kCommands[] = {
+      {.name = "publish",
+       .arity = 3,
+       .place = CommandPlace::write,
+       .flags = kFlagPubsub | kFlagLoading | kFlagStale | kFlagFast,
+       .categories = "@pubsub @fast",
+       .summary = "Sends a message to the subscribers of a channel on all nodes.",
+       .since = "2.0.0",
+       .group = "pubsub",
+       .complexity = "O(N+M) on each node, with N its subscribers of the channel and M its patterns",
+       .arguments = "channel:string message:string",
+       .handler = publish<false>},
+      {.name = "spublish",
+       .arity = 3,
+       .place = CommandPlace::write,
+       .first_key = 1,
+       .last_key = 1,
+       .key_step = 1,
+       .flags = kFlagPubsub | kFlagLoading | kFlagStale | kFlagFast,
+       .categories = "@pubsub @fast",
+       .summary = "Sends a message to the subscribers of a shard channel on all nodes.",
+       .since = "7.0.0",
+       .group = "pubsub",
+       .complexity = "O(N) on each node, with N its subscribers of the channel",
+       .arguments = "shardchannel:string message:string",
+       .key_flags = "not_key",
+       .handler = publish<true>},
+  };
+  return kCommands;
+}
+
+}  // namespace kiwi

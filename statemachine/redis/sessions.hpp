@@ -1,0 +1,38 @@
+#pragma once
+
+// The open session of each node that forwards (messages/client.hpp). Replicated state.
+//
+//   row:  for each session, by node: be64 each of node, session, nonce, next sequence number
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "messages/client.hpp"
+#include "messages/membership.hpp"
+
+namespace kiwi {
+
+class Sessions {
+ public:
+  enum class Verdict { execute, opened, skip, session_ended };
+  /// Of the entry at `index`. A write that is to be executed has used up its number.
+  Verdict admit(const SessionHeader& header, Index index);
+  void keep_only_members(const Membership& membership);
+
+  std::string encode() const;
+  static std::optional<Sessions> decode(std::string_view row);
+
+ private:
+  struct Session {
+    NodeId node;
+    Index id;
+    std::uint64_t nonce = 0;
+    std::uint64_t next = 0;
+  };
+  std::vector<Session> sessions_;  // by node
+};
+
+}  // namespace kiwi

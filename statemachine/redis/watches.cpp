@@ -1,0 +1,162 @@
+#include "statemachine/redis/watches.hpp"
+
+#include <algorithm>
+#include <vector>
+
+#include "messages/fault_points.hpp"
+#include "statemachine/types/ordered_bytes.hpp"
+
+namespace kiwi {
+namespace {
+
+constexpr std::uint64_t kWatchOverheadBytes = 128;
+
+void append_text(std::string& row, std::string_view text) {
+  append_big_endian(row, text.size());
+  row += text;
+}
+
+/// After the first failure it gives zeros and empty texts.
+struct RowReader {
+  std::string_view rest;
+  bool failed = false;
+
+  std::string_view take(std::uint64_t bytes) {
+    failed = failed || bytes > rest.size();
+    const auto taken = rest.substr(0, failed ? 0 : bytes);
+    rest.remove_prefix(taken.size());
+    return taken;
+  }
+  std::uint64_t number(std::size_t bytes = 8) { return read_big_endian(take(bytes)); }
+  std::string_view text() { return take(number()); }
+};
+
+}  // namespace
+
+Watches::Watcher& Watches::add(std::string_view name, Index index) {
+  by_name_.emplace(name, index);
+  bytes_ += kWatchOverheadBytes + name.size();
+  return watchers_.emplace(index, Watcher{std::string(name)}).first->second;
+}
+
+void Watches::add_key(Index id, Watcher& watcher, Key key, bool exists) {
+  if (!watcher.keys.emplace(key, exists).second)
+    return;
+  bytes_ += kWatchOverheadBytes + key.second.size();
+  by_key_[std::move(key)].insert(id);
+}
+
+void Watches::watch(std::string_view name, Index index, Transaction& tx, std::span<const Bytes> keys) {
+  std::vector<std::optional<Meta>> found;  // first all that can fail
+  for (const auto& key : keys) found.push_back(tx.meta(key.view()));
+  const auto known = by_name_.find(name);
+  const auto id = known == by_name_.end() ? index : known->second;
+  auto& watcher = known == by_name_.end() ? add(name, index) : watchers_.at(id);
+  ++watcher.watches;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    add_key(id, watcher, {tx.database(), keys[i].str()}, found[i].has_value());
+    const auto expiry_ms = found[i].value_or(Meta{}).expire_at_ms;
+    if (expiry_ms != 0 && (watcher.first_expiry_ms == 0 || expiry_ms < watcher.first_expiry_ms))
+      watcher.first_expiry_ms = expiry_ms;
+  }
+  changed_ = true;
+  while (bytes_ > kMaxWatchBytes) forget(watchers_.begin()->first);
+}
+
+void Watches::forget(Index id) {
+  const auto watcher = std::move(watchers_.extract(id).mapped());
+  by_name_.erase(watcher.name);
+  bytes_ -= kWatchOverheadBytes + watcher.name.size();
+  for (const auto& [key, existed] : watcher.keys) {
+    bytes_ -= kWatchOverheadBytes + key.second.size();
+    const auto others = by_key_.find(key);
+    others->second.erase(id);
+    if (others->second.empty())
+      by_key_.erase(others);
+  }
+  changed_ = true;
+}
+
+template <class Predicate>
+void Watches::forget_if(Predicate is_void) {
+  for (auto next = watchers_.begin(); next != watchers_.end();)
+    if (const auto at = next++; is_void(at->second))
+      forget(at->first);
+}
+
+bool Watches::end(std::string_view name, std::uint64_t watches, std::uint64_t now_ms) {
+  const auto known = by_name_.find(name);
+  if (known == by_name_.end())
+    return false;
+  const auto& watcher = watchers_.at(known->second);
+  const bool expired = watcher.first_expiry_ms != 0 && watcher.first_expiry_ms <= now_ms;
+  const bool holds = watcher.watches == watches && (!expired || KIWI_MUTANT(watch_ignores_expiry));
+  forget(known->second);
+  return holds;
+}
+
+bool Watches::concern(const ChangedKeys& changed) const {
+  return (changed.flushed | changed.swapped) != 0 ||
+         std::ranges::any_of(changed.keys, [this](const Key& key) { return by_key_.contains(key); });
+}
+
+void Watches::touch(const ChangedKeys& changed, Transaction& tx) {
+  for (const auto& key : changed.keys)
+    for (auto found = by_key_.find(key); found != by_key_.end(); found = by_key_.find(key))
+      forget(*found->second.begin());
+  if ((changed.flushed | changed.swapped) == 0)
+    return;
+  forget_if([&](const Watcher& watcher) {
+    return std::ranges::any_of(watcher.keys, [&](const auto& watched) {
+      const auto& [database, key] = watched.first;
+      const auto bit = 1u << database;
+      if (watched.second)
+        return ((changed.flushed | changed.swapped) & bit) != 0;
+      return (changed.swapped & bit) != 0 && InDatabase(tx, database)->meta(key).has_value();
+    });
+  });
+}
+
+void Watches::forget_expired(std::uint64_t now_ms) {
+  forget_if([&](const Watcher& watcher) {
+    return watcher.first_expiry_ms != 0 && watcher.first_expiry_ms <= now_ms;
+  });
+}
+
+std::optional<std::string> Watches::encode_if_changed() {
+  if (!std::exchange(changed_, false))
+    return std::nullopt;
+  std::string row;
+  for (const auto& [id, watcher] : watchers_) {
+    append_text(row, watcher.name);
+    for (const auto number : {id.value, watcher.watches, watcher.first_expiry_ms, watcher.keys.size()})
+      append_big_endian(row, number);
+    for (const auto& [key, existed] : watcher.keys) {
+      append_big_endian(row, key.first, 1);
+      append_big_endian(row, existed ? 1 : 0, 1);
+      append_text(row, key.second);
+    }
+  }
+  return row;
+}
+
+std::optional<Watches> Watches::decode(std::string_view row) {
+  Watches decoded;
+  RowReader reader{row};
+  while (!reader.rest.empty() && !reader.failed) {
+    const auto name = reader.text();
+    const Index id(reader.number());
+    auto& watcher = decoded.add(name, id);
+    watcher.watches = reader.number();
+    watcher.first_expiry_ms = reader.number();
+    for (auto keys = reader.number(); keys > 0 && !reader.failed; --keys) {
+      const auto database = static_cast<std::uint8_t>(reader.number(1));
+      const bool existed = reader.number(1) != 0;
+      reader.failed = reader.failed || database >= kDatabases;
+      decoded.add_key(id, watcher, {database, std::string(reader.text())}, existed);
+    }
+  }
+  return reader.failed ? std::nullopt : std::optional(std::move(decoded));
+}
+
+}  // namespace kiwi

@@ -1,0 +1,70 @@
+// What a transaction tells others of its changes: subscribers, blocked clients and WATCH.
+
+#include <algorithm>
+
+#include "statemachine/engine/overlay.hpp"
+#include "statemachine/transaction/transaction.hpp"
+
+namespace kiwi {
+
+void Transaction::signal(std::uint8_t of_database, std::string_view key, std::uint64_t elements) {
+  if (elements == 0 || of_database == kSystemDatabase)
+    return;
+  auto& ready = terms_.effects->ready;
+  const auto id = ready_key_id(of_database, key);
+  if (!ready.empty() && ready.back().id == id)
+    ready.back().elements = std::max(ready.back().elements, elements);
+  else
+    ready.push_back({id, elements});
+}
+
+void Transaction::add_event(EventClass kind, std::string_view event, std::uint8_t of_database,
+                            std::string_view key) {
+  if (const auto setting = rows_.state().keyspace_events; setting != 0 && of_database != kSystemDatabase)
+    budget_.hold(add_key_event(setting, kind, event, of_database, key, terms_.effects->messages));
+}
+
+void Transaction::note_change(std::uint8_t of_database, std::string_view key,
+                              const std::optional<Meta>& stored, bool exists, bool first_time) {
+  const bool existed = stored && alive(*stored);
+  if (terms_.changed != nullptr && (existed || exists) && (first_time || !existed))
+    terms_.changed->keys.emplace_back(of_database, key);
+  // A client that is blocked on a group hears that its stream is gone.
+  if (!exists && stored && stored->type == ValueType::stream)
+    signal(of_database, key, ReadyKey::kEverybody);
+  if (existed || rows_.state().keyspace_events == 0)
+    return;
+  // A collection is stored after its command has told of it; these happened before.
+  auto& messages = terms_.effects->messages;
+  const auto own = static_cast<std::ptrdiff_t>(messages.size());
+  if (stored)
+    add_event(EventClass::expired, "expired", of_database, key);
+  if (exists)
+    add_event(EventClass::new_key, "new", of_database, key);
+  constexpr std::ptrdiff_t kMostPassed = 8;  // else an MSET would take quadratic time
+  if (const auto first = static_cast<std::ptrdiff_t>(first_message_);
+      !open_.empty() && own - first <= kMostPassed)
+    std::rotate(messages.begin() + first, messages.begin() + own, messages.end());
+}
+
+void Transaction::notify(EventClass kind, std::string_view event, std::string_view key) {
+  require_entry();
+  if (kind == EventClass::stream && (event == "xadd" || event == "xgroup-setid" || event == "xgroup-destroy"))
+    signal(database(), key, ReadyKey::kEverybody);
+  add_event(kind, event, database(), key);
+}
+
+void Transaction::publish(const Bytes& channel, const Bytes& payload, bool sharded) {
+  require_entry();
+  budget_.hold(kMessageOverheadBytes + channel.size() + payload.size());
+  budget_.work_on_bytes(channel.size() + payload.size());
+  terms_.effects->messages.push_back(
+      {Index(), Bytes::copy_of(channel.view()), Bytes::copy_of(payload.view()), sharded});
+}
+
+void Transaction::set_keyspace_events(std::uint64_t setting) {
+  require_entry();
+  rows_.set_keyspace_events(setting);
+}
+
+}  // namespace kiwi
