@@ -47,8 +47,10 @@ def main(_options):
         postponed_by(cluster, last)
         purge_all(cluster)
         expect_equal(levels(cluster), {BASE}, "levels while one member postpones")
+        expect("needs feature level 3" in str(cluster.wait_leader().call("HSET", "h", "f", "v")), "HSET is refused")
         restart(last, [])
         eventually(10.0, "activation", lambda: levels(cluster) == {newest})
+        eventually(10.0, "HSET", lambda: cluster.wait_leader().call("HSET", "h", "f", "v") == 1)
         purge_all(cluster)
 
         new = fresh_node(cluster, SHORT_LOG + POSTPONE)

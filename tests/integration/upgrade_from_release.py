@@ -62,6 +62,7 @@ def upgrade(old, seed):
                 lead(cluster, leader)
                 if leader.program != old:
                     expect_equal(leader.info()["raft_feature_level"], "2", "the level of a mixed cluster")
+                    expect("feature level" in str(leader.call("HSET", "h", "f", "v")), "HSET in a mixed cluster")
                 restart_by_snapshot(cluster, node, program, load)
             newest = first.info()["raft_supported_feature_level"]
             eventually(10.0, "activation",
@@ -76,6 +77,7 @@ def upgrade(old, seed):
         expect_equal(load.unknowns(), [], "operations of unknown outcome")
         with cluster.wait_leader().connect(60.0) as connection:
             expect_equal(load.problems(connection)[:3], [], "problems")
+            expect_equal(connection.pipeline([("HSET", "h", "f", "v"), ("HGET", "h", "f")]), [1, b"v"], "a hash")
         print(f"  {load.summary()}")
 
 

@@ -162,13 +162,14 @@ class Cluster:
         return next(node for node in self.nodes if node.redis_port == redis_port)
 
     def find_leader(self, among=None, timeout=1.0):
-        """The node that answers a linearizable read right now, or None."""
+        """The node that answers a linearizable read by itself right now, or None."""
         for node in among or self.nodes:
             if not node.running():
                 continue
             try:
                 with node.connect(timeout) as connection:
-                    if attempt(connection, "EXISTS", PROBE_KEY, timeout=timeout).done:
+                    if attempt(connection, "EXISTS", PROBE_KEY, timeout=timeout).done and (
+                            "forward" not in node.extra or node.info()["raft_role"] == "leader"):
                         return node
             except (ConnectionLost, TimedOut):
                 pass

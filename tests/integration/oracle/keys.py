@@ -15,7 +15,8 @@ class Source(Commands):
         return [self.pick("TYPE", "EXISTS", "PEXPIRETIME"), self.key()]
 
     def make_expiry(self):
-        return self.pick(["PERSIST", self.key()], ["PEXPIREAT", self.key(), self.pick("40000000000999", "33177117420123")])
+        far = self.pick("40000000000999", "33177117420123")
+        return self.pick(["PERSIST", self.key()], ["PEXPIREAT", self.key(), far])
 
     def make_copy(self):
         return ["COPY", self.key(), self.pick(*SHARED_KEYS), *self.maybe("DB", self.database()), *self.maybe("REPLACE")]

@@ -29,6 +29,7 @@ kiwi_test(actor_test
     raft_core/raft_leadership_test.cpp
     raft_core/raft_lost_leader_test.cpp
     raft_core/raft_ticks_test.cpp
+    raft_core/forwarder_test.cpp
     raft_core/raft_admin_test.cpp
     raft_core/raft_members_test.cpp
     raft_core/raft_end_test.cpp

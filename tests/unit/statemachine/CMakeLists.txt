@@ -25,4 +25,7 @@ kiwi_test(statemachine_test
     redis/time_test.cpp
     backup/verify_test.cpp
     engine/write_back_test.cpp
+    redis/sessions_test.cpp
+    transaction/collections_test.cpp
+    transaction/tree_test.cpp
   LINK kiwi::statemachine)

@@ -102,4 +102,24 @@ class MachineTest : public ::testing::Test {
   Machine machine{folder.path("data")};
 };
 
+/// The same with the newest feature level active.
+class ActivatedMachineTest : public MachineTest {
+ protected:
+  ActivatedMachineTest() {
+    auto membership = three_nodes();
+    membership.feature_level = kNewestFeatureLevel;
+    machine.apply_one(machine.entry_of(EntryKind::membership, Bytes(encode_membership(membership))));
+  }
+  Entry entry_of(const ClientRequest& request) {
+    return machine.entry_of(EntryKind::command, encode_request(request));
+  }
+  std::string write(const ClientRequest& request) { return show(machine.apply_one(entry_of(request))); }
+  using MachineTest::write;
+  void restart() {
+    ASSERT_TRUE(machine->flush());
+    machine.crash();
+    machine.open();
+  }
+};
+
 }  // namespace kiwi::test

@@ -80,12 +80,12 @@ TEST_F(OldGenerationsTest, ACommandWithManyKeysDestroysAsMany) {
 TEST_F(OldGenerationsTest, DeadlinesGoInStepsToo) {
   const auto old = add(1).lock();
   for (std::uint64_t i = 0; i < old->size(); ++i) {
-    old->added.emplace(100 + i, "key");
-    old->removed.emplace(1 + i, "key");
+    old->expiries[0].added.emplace(100 + i, "key");
+    old->expiries[0].removed.emplace(1 + i, "key");
   }
   old_.destroy_some();
-  EXPECT_EQ(old->added.size(), OldGenerations::kEntriesPerStep);
-  EXPECT_EQ(old->removed.size(), OldGenerations::kEntriesPerStep);
+  EXPECT_EQ(old->expiries[0].added.size(), OldGenerations::kEntriesPerStep);
+  EXPECT_EQ(old->expiries[0].removed.size(), OldGenerations::kEntriesPerStep);
 }
 
 }  // namespace

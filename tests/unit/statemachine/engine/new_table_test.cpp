@@ -1,10 +1,9 @@
-// What the tables of the data look like: how large their blocks are, and which are compressed.
+// Rows that become an SST file of the database without passing through its memtable.
 
 #include "statemachine/engine/new_table.hpp"
 
 #include <random>
 
-#include "statemachine/engine/block_size.hpp"
 #include "statemachine/engine/database.hpp"
 #include "tests/unit/statemachine/machine_fixture.hpp"
 
@@ -33,7 +32,7 @@ class NewTables : public ::testing::Test {
         std::ranges::generate(value, [&] { return static_cast<char>(random_()); });
       rows["row" + std::to_string(i)] = value;
     }
-    NewTable table(*db_, dir_, compression_);
+    NewTable table(*db_, dir_);
     for (const auto& [row, bytes] : rows) table.put(row, bytes, {});
     EXPECT_TRUE(table.join().ok());
     for (const auto& [row, bytes] : rows)
@@ -48,27 +47,11 @@ class NewTables : public ::testing::Test {
   Folder folder_;
   const std::string dir_ = folder_.path("data");
   std::unique_ptr<rocksdb::DB> db_;
-  CompressionChoice compression_;
   std::mt19937 random_{1};
 };
 
-TEST_F(NewTables, BlocksGrowWithTheirRowsUpToABound) {
-  const auto blocks = [&](std::size_t bytes) { return table_of(std::string(bytes, 'x')).num_data_blocks; };
-  EXPECT_EQ(blocks(100), 10u) << "35 rows are 4 KiB, with their keys and RocksDB's 8 bytes";
-  EXPECT_EQ(blocks(1000), kRows / kLeastBlockRows);
-  EXPECT_EQ(blocks(8000), kRows / 4);
-  EXPECT_EQ(blocks(kMostBlockBytes), kRows);
-}
-
-TEST_F(NewTables, AreCompressedWhileThatPays) {
-  for (unsigned i = 0; i < 3; ++i) EXPECT_EQ(compression_of_text(), "LZ4");
-}
-
-TEST_F(NewTables, AfterOneThatGainedNothingSomeAreNotCompressedThenItIsTriedAgain) {
-  EXPECT_EQ(table_of(std::string(1000, ' '), true).compression_name, "LZ4");
-  for (unsigned i = 0; i < CompressionChoice::kPlainTables; ++i)
-    EXPECT_EQ(compression_of_text(), "NoCompression");
-  EXPECT_EQ(compression_of_text(), "LZ4");
+TEST_F(NewTables, HoldEveryRowAndAreCompressed) {
+  EXPECT_EQ(table_of(std::string(1000, ' '), true).num_entries, kRows);
   EXPECT_EQ(compression_of_text(), "LZ4");
 }
 

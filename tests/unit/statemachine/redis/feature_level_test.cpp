@@ -7,19 +7,25 @@
 namespace kiwi::test {
 namespace {
 
-class AtLevel3 : public MachineTest {
+class AtLevel3 : public ActivatedMachineTest {
  protected:
-  AtLevel3() {
-    auto membership = three_nodes();
-    membership.feature_level = kFeatureLevel3;
-    machine.apply_one(machine.entry_of(EntryKind::membership, Bytes(encode_membership(membership))));
-  }
   void step_back_to(std::uint64_t time_ms) {
     machine.now_ms = time_ms;
     machine.apply_one(machine.entry_of(EntryKind::clock_step));
   }
   static constexpr std::uint64_t kDayMs = 86'400'000;
 };
+
+TEST_F(MachineTest, BelowLevel3NewCommandsAndOptionsKeepTheirOldMeaning) {
+  write("SET a 1");
+  EXPECT_THAT(write("HSET h f v"), ::testing::StartsWith("(error) ERR unknown command 'HSET'"));
+  EXPECT_EQ(write("COPY a b DB 1"), "(error) ERR DB index is out of range");
+  EXPECT_EQ(write("SET a 2 IFEQ 1"), "(error) ERR syntax error");
+  const auto level_of = machine->traits().level_of;
+  EXPECT_EQ(level_of(encode_request({command_of({"HGET", "h", "f"})})), kFeatureLevel3);
+  EXPECT_EQ(level_of(encode_request({command_of({"GET", "a"}), 1})), kFeatureLevel3);
+  EXPECT_EQ(level_of(encode_request({command_of({"GET", "a"})})), kBaseFeatureLevel);
+}
 
 TEST_F(AtLevel3, AnUnknownCommandInTheLogStopsTheMachine) {
   const auto before = machine->applied_state().applied;

@@ -137,7 +137,7 @@ TEST_F(Prompt, WhatTheDatabaseStillHasOfAChangedKeyIsNotTakenForTheKey) {
   write("SET a old");
   ASSERT_TRUE(machine->flush().has_value());
   write("SET a new EX 500");
-  EXPECT_EQ(read_at_once("GET a"), "-") << "its deadline is one too many to be sure";
+  EXPECT_EQ(read_at_once("GET a"), "\"new\"");
   EXPECT_EQ(read("GET a"), "\"new\"");
   EXPECT_EQ(read("TTL a"), "(integer) 500");
   // Both generations that know better go.

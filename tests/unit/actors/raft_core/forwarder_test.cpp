@@ -1,0 +1,113 @@
+// The Forwarder by itself: what it sends again, what it tells its clients, and in which order.
+
+#include "actors/raft_core/forwarder.hpp"
+
+#include <gmock/gmock.h>
+
+#include "messages/codec.hpp"
+
+namespace kiwi {
+namespace {
+
+using ::testing::ElementsAre;
+
+class Forwarding : public ::testing::Test {
+ protected:
+  static constexpr std::uint64_t kTimeoutTicks = 5;
+
+  void add(std::uint64_t client, CommandMode mode) {
+    forwarder.add({{}, client, ++slots_}, encode_request({{{Bytes::copy_of("command")}}}), mode, false);
+  }
+  /// The headers of what is sent now.
+  std::vector<SessionHeader> sent() {
+    std::vector<SessionHeader> headers;
+    while (const auto request = forwarder.take_request()) {
+      for (const auto& write : request->writes) headers.push_back(session_of(write));
+      round = std::max(round, request->read_round);
+    }
+    return headers;
+  }
+  void execute(const SessionHeader& header) {
+    forwarder.applied(header, Index(++index_), Forwarder::Applied::executed, Reply::ok());
+  }
+  std::vector<SessionHeader> open_and_send() {
+    execute(sent().at(0));
+    return sent();
+  }
+  std::vector<AnswerKind> outcomes() {
+    std::vector<AnswerKind> kinds;
+    for (const auto& outcome : forwarder.take_outcomes()) kinds.push_back(outcome.kind);
+    return kinds;
+  }
+  void time_out() {
+    for (std::uint64_t i = 0; i <= kTimeoutTicks; ++i) forwarder.tick();
+  }
+
+  Forwarder forwarder{NodeId(2), 77, kTimeoutTicks};
+  std::uint64_t round = 0;
+
+ private:
+  std::uint64_t slots_ = 0;
+  std::uint64_t index_ = 0;
+};
+
+TEST_F(Forwarding, OnlyUnansweredWritesAreSentAgainUnderTheirNumbers) {
+  add(1, CommandMode::write);
+  add(1, CommandMode::write);
+  const auto first = open_and_send();
+  execute(first.at(0));
+  forwarder.resend();
+  EXPECT_THAT(sent(), ElementsAre(SessionHeader{NodeId(2), Index(1), 2, 2}));
+  execute(first.at(1));
+  EXPECT_THAT(outcomes(), ElementsAre(AnswerKind::done, AnswerKind::done));
+  EXPECT_TRUE(forwarder.idle());
+}
+
+TEST_F(Forwarding, AWriteIsRefusedOnlyIfNoCopyOfItCanCommit) {
+  add(1, CommandMode::write);
+  const auto session = open_and_send().at(0).session;
+  forwarder.resend();
+  add(2, CommandMode::write);
+  sent();
+  forwarder.rejected({session, 1, 2, AnswerKind::no_space});
+  EXPECT_THAT(outcomes(), ElementsAre(AnswerKind::no_space)) << "the first one was sent twice";
+  add(3, CommandMode::write);
+  time_out();
+  EXPECT_THAT(outcomes(), ElementsAre(AnswerKind::unknown, AnswerKind::no_leader));
+}
+
+TEST_F(Forwarding, AfterASnapshotWhatWasSentIsUnknownAndTheRestGoesInANewSession) {
+  add(1, CommandMode::write);
+  const auto old = open_and_send().at(0);
+  add(1, CommandMode::write);
+  forwarder.entries_missed();
+  EXPECT_THAT(outcomes(), ElementsAre(AnswerKind::unknown));
+  const auto again = open_and_send();
+  ASSERT_EQ(again.size(), 1u);
+  EXPECT_NE(again[0].session, old.session);
+}
+
+TEST_F(Forwarding, ALateOpeningOfAnEarlierProcessCostsNoWrite) {
+  add(1, CommandMode::write);
+  open_and_send();
+  execute({NodeId(2), Index(), 5, 0});
+  execute(open_and_send().at(0));
+  EXPECT_THAT(outcomes(), ElementsAre(AnswerKind::done));
+}
+
+TEST_F(Forwarding, AReadRunsAfterItsConnectionsWriteAndReadIndexAndBeforeItsNextWrite) {
+  for (const auto mode : {CommandMode::write, CommandMode::read, CommandMode::write}) add(1, mode);
+  const auto first = open_and_send();
+  ASSERT_EQ(std::pair(first.size(), round), std::pair(1ul, 0ul));
+  execute(first[0]);
+  EXPECT_TRUE(sent().empty());
+  forwarder.read_index({round - 1, Index(1), 1});
+  EXPECT_TRUE(forwarder.take_reads(Index(9)).empty()) << "that round began before the read";
+  forwarder.read_index({round, Index(5), 1});
+  EXPECT_TRUE(forwarder.take_reads(Index(4)).empty());
+  EXPECT_EQ(forwarder.take_reads(Index(5)).size(), 1u);
+  EXPECT_EQ(sent().size(), 1u);
+}
+
+}  // namespace
+}  // namespace kiwi
