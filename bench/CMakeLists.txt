@@ -1,5 +1,6 @@
 # Benchmarks; README.md says how to run them.
 kiwi_program(adaptor_overhead SOURCES adaptor_overhead.cpp LINK kiwi::actors CLI11::CLI11)
+kiwi_program(collection_layout SOURCES collection_layout.cpp LINK kiwi::statemachine)
 find_package(nlohmann_json 3.11 REQUIRED)
 kiwi_program(kiwi-load SOURCES load/main.cpp load/connection.cpp load/generator.cpp load/latencies.cpp load/workload.cpp
              LINK kiwi::lab_resp CLI11::CLI11 nlohmann_json::nlohmann_json)

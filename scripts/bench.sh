@@ -4,6 +4,7 @@
 #
 #   scripts/bench.sh            all cells, 7 rounds: about 45 minutes
 #   scripts/bench.sh --quick    six cells: about 3 minutes
+#   scripts/bench.sh --types rates|large|queues   the data types (bench/data_types.py)
 #   scripts/bench.sh --help     the other flags
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -13,4 +14,7 @@ esac
 "$root/scripts/deps.sh" --bench
 "$root/scripts/build.sh"
 cd "$root"
+if [ "${1:-}" = --types ]; then
+  exec "$python" bench/data_types.py "${@:2}"
+fi
 exec "$python" bench/grid/main.py "$@"
