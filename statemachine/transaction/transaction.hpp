@@ -108,6 +108,9 @@ class Transaction {
   /// A new, empty one that replaces whatever the key holds when the command ends; if it stays empty, the key
   /// is removed. Until then the key is as it was, so a STORE may read its destination.
   Collection& replace(std::string_view key, ValueType type);
+  /// Does now what the end of the command does, and gives their memory back: for a command that looks into
+  /// more keys than its request names.
+  void close_collections() { finish_command(); }
 
   // --- Replies that grow with the data or with a count are made of these, which charge the budget.
   /// A copy of `text`.
