@@ -3,20 +3,67 @@
 #include <algorithm>
 
 #include "statemachine/commands/common/text.hpp"
+#include "statemachine/commands/sets/integer_order.hpp"
+#include "statemachine/types/hash.hpp"
+#include "statemachine/types/set.hpp"
+#include "statemachine/types/sorted_set.hpp"
 
 namespace kiwi {
 namespace {
 
 constexpr std::size_t kMaxIntChars = 20;
 constexpr std::size_t kMaxEmbeddedBytes = 44;
+/// Redis' default limits for a listpack.
+constexpr std::uint64_t kMaxListpackFields = 512;
+constexpr std::uint64_t kMaxListpackMembers = 128;
+constexpr std::size_t kMaxListpackElementBytes = 64;
 
-Reply encoding(const Record& record) {
+std::string_view string_encoding(const Record& record) {
   const auto text = record.payload.view();
-  if (record.meta.encoding == StringEncoding::raw)
-    return Reply::bulk(std::string("raw"));
+  if (record.meta.encoding == StringEncoding::raw || record.meta.encoding == StringEncoding::chunked)
+    return "raw";
   if (record.meta.encoding == StringEncoding::automatic && text.size() <= kMaxIntChars && parse_integer(text))
-    return Reply::bulk(std::string("int"));
-  return Reply::bulk(std::string(text.size() <= kMaxEmbeddedBytes ? "embstr" : "raw"));
+    return "int";
+  return text.size() <= kMaxEmbeddedBytes ? "embstr" : "raw";
+}
+
+/// Whether the tree has at most `most` elements, and each fits.
+bool is_compact(const Tree& tree, std::uint64_t most, bool (*fits)(const Tree::Cursor&)) {
+  if (tree.size() > most)
+    return false;
+  auto at = tree.at(0);
+  while (at.valid() && fits(at)) at.next();
+  return !at.valid();
+}
+
+bool member_fits_listpack(const Tree::Cursor& at) {
+  return member_of(at.key()).size() <= kMaxListpackElementBytes;
+}
+bool field_fits_listpack(const Tree::Cursor& at) {
+  return std::max(Hash::field_at(at).size(), Hash::value_at(at).size()) <= kMaxListpackElementBytes;
+}
+
+std::string_view encoding_of(Transaction& tx, std::string_view key, const Record& record) {
+  const auto type = record.meta.type;
+  switch (type) {
+    case ValueType::string:
+      break;
+    case ValueType::list:
+      return "quicklist";
+    case ValueType::stream:
+      return "stream";
+    case ValueType::set:
+      return is_small_integer_set(Set(tx.open(key, type))) ? "intset" : "hashtable";
+    case ValueType::hash:
+      return is_compact(Hash(tx.open(key, type)).fields(), kMaxListpackFields, field_fits_listpack)
+                 ? "listpack"
+                 : "hashtable";
+    case ValueType::zset:
+      return is_compact(SortedSet(tx.open(key, type)).scores(), kMaxListpackMembers, member_fits_listpack)
+                 ? "listpack"
+                 : "skiplist";
+  }
+  return string_encoding(record);
 }
 
 Reply help() {
@@ -53,7 +100,7 @@ Reply object(Transaction& tx, const RedisCommand& command) {
   if (!record)
     return Reply::nil();
   if (sub == "encoding")
-    return encoding(*record);
+    return Reply::bulk(std::string(encoding_of(tx, args[2].view(), *record)));
   if (sub == "refcount")
     return Reply::of(1);
   if (sub == "idletime")
