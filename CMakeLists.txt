@@ -45,6 +45,7 @@ find_package(CLI11 REQUIRED)
 find_package(tl-expected REQUIRED)
 find_package(xxHash REQUIRED)
 find_package(LZ4 REQUIRED)
+find_package(LZF REQUIRED)
 find_package(ISAL REQUIRED)
 find_package(SLEEF REQUIRED)
 

@@ -83,12 +83,21 @@ kiwi_library(statemachine
     commands/hyperloglog/hll_estimate.cpp
     commands/hyperloglog/hll_format.cpp
     commands/hyperloglog/hyperloglog.cpp
+    commands/dump/dump.cpp
+    commands/dump/packed.cpp
+    commands/dump/rdb_io.cpp
+    commands/dump/read_stream.cpp
+    commands/dump/read_value.cpp
+    commands/dump/write_stream.cpp
+    commands/dump/write_value.cpp
     commands/keys/databases.cpp
     commands/keys/keys_expire.cpp
     commands/keys/keys_read.cpp
     commands/keys/keys_write.cpp
+    commands/keys/memory.cpp
     commands/keys/object.cpp
     commands/keys/scan.cpp
+    commands/keys/sort.cpp
   FAULT_SOURCES
     engine/overlay_undo.cpp
     redis/checkpoint.cpp
@@ -103,7 +112,7 @@ kiwi_library(statemachine
     redis/redis_machine_prompt.cpp
     redis/redis_machine_snapshots.cpp
     redis/redis_machine_write.cpp
-  LINK kiwi::messages kiwi::storage RocksDB::rocksdb-shared SLEEF::sleef)
+  LINK kiwi::messages kiwi::storage RocksDB::rocksdb-shared ISAL::isal LZF::lzf SLEEF::sleef)
 # Replicas must round alike, whatever processor each was built for.
 set_source_files_properties(commands/geo/geohash.cpp PROPERTIES COMPILE_OPTIONS -ffp-contract=off)
 # One batch of a unity build for each folder: a new file does not move the others into other batches.

@@ -53,6 +53,9 @@ std::vector<CommandSpec> declared_commands() {
       {stream_pending_commands(), kFeatureLevel3},
       {xgroup_commands(), kFeatureLevel3},
       {xinfo_commands(), kFeatureLevel3},
+      {dump_commands(), kFeatureLevel3},
+      {sort_commands(), kFeatureLevel3},
+      {memory_commands(), kFeatureLevel3},
   };
   std::vector<CommandSpec> all;
   for (const auto& group : groups)
@@ -140,6 +143,7 @@ std::span<const CommandSpec> subcommands_of(std::string_view container) {
       {"cluster", command_rows::kClusterSubcommands},
       {"command", command_rows::kCommandSubcommands},
       {"config", command_rows::kConfigSubcommands},
+      {"memory", memory_subcommands()},
       {"object", object_subcommands()},
       {"raft.cluster", command_rows::kRaftClusterSubcommands},
       {"raft.digest", command_rows::kRaftDigestSubcommands},

@@ -44,6 +44,8 @@ TESTS = [
     Test("oracle_types", 600),
     Test("large_collections", 300, in_quick=False),
     Test("forwarding", 400, lane="waits"),
+    Test("dump_restore", 300),
+    Test("key_sizes", 120),
     Test("readonly", 60),
     Test("deadlines", 120),
     Test("redirect", 180, in_quick=False),

@@ -41,5 +41,9 @@ std::span<const CommandSpec> geo_position_commands();
 std::span<const CommandSpec> geo_search_commands();
 std::span<const CommandSpec> publish_commands();
 std::span<const CommandSpec> object_subcommands();
+std::span<const CommandSpec> dump_commands();
+std::span<const CommandSpec> sort_commands();
+std::span<const CommandSpec> memory_commands();
+std::span<const CommandSpec> memory_subcommands();
 
 }  // namespace kiwi

@@ -20,12 +20,12 @@ class ReadProgress {
   GroupPosition advanced(const GroupPosition& position, StreamId id) const;
   /// The number of entries that were added after `position`. Nothing: unknown.
   std::optional<std::uint64_t> lag(const GroupPosition& position) const;
+  /// The number of entries that were added up to `id`, or GroupPosition::kUnknown.
+  std::uint64_t added_up_to(StreamId id) const;
 
  private:
   /// Whether an entry from `id` on was deleted, and not only from the front.
   bool has_gap_from(StreamId id) const;
-  /// The number of entries that were added up to `id`, or GroupPosition::kUnknown.
-  std::uint64_t added_up_to(StreamId id) const;
 
   StreamHistory history_;
   std::uint64_t size_;

@@ -6,6 +6,7 @@ kiwi_test(statemachine_test
     commands/geo/geohash_test.cpp
     commands/common/glob_test.cpp
     commands/hyperloglog/hll_format_test.cpp
+    commands/dump/rdb_io_test.cpp
     engine/key_memory_test.cpp
     commands/keys/keys_test.cpp
     machine_fixture.cpp

@@ -1,0 +1,146 @@
+// DUMP and RESTORE, with the payloads of Redis.
+//
+//   payload:  type | value (rdb_value.hpp) | le16 RDB version | le64 CRC-64/Jones of all before it
+
+#include <isa-l/crc64.h>
+
+#include <limits>
+
+#include "statemachine/commands/common/arguments.hpp"
+#include "statemachine/commands/common/handler.hpp"
+#include "statemachine/commands/common/text.hpp"
+#include "statemachine/commands/dump/rdb_value.hpp"
+
+namespace kiwi {
+namespace {
+
+constexpr std::size_t kVersionBytes = 2;
+constexpr std::size_t kChecksumBytes = 8;
+
+/// ISA-L inverts the first and the last value, and Redis does not.
+std::uint64_t payload_checksum(std::string_view bytes) {
+  return ~crc64_jones_refl(~std::uint64_t{0}, reinterpret_cast<const unsigned char*>(bytes.data()),
+                           bytes.size());
+}
+
+Reply dump(Transaction& tx, const RedisCommand& command) {
+  const auto key = command.args[1].view();
+  const auto meta = tx.meta(key);
+  if (!meta)
+    return Reply::nil();
+  rdb::Writer out(tx.budget());
+  rdb::write_value(tx, key, meta->type, out);
+  out.little_endian(rdb::kWrittenVersion, kVersionBytes);
+  out.little_endian(payload_checksum(out.bytes()), kChecksumBytes);
+  return Reply::bulk(out.finish());
+}
+
+struct RestoreOptions {
+  bool replace = false;
+  bool absolute_ttl = false;
+};
+
+/// IDLETIME and FREQ are only checked: they serve eviction, and nothing is evicted.
+RestoreOptions parse_restore_options(const RedisCommand& command) {
+  RestoreOptions options;
+  bool has_idle_time = false;
+  bool has_frequency = false;
+  for (Arguments args(command, 4); !args.done();) {
+    if (args.take("replace")) {
+      options.replace = true;
+    } else if (args.take("absttl")) {
+      options.absolute_ttl = true;
+    } else if (!has_frequency && args.take("idletime", 1)) {
+      has_idle_time = true;
+      if (to_integer(args.next()) < 0)
+        fail("ERR Invalid IDLETIME value, must be >= 0");
+    } else if (!has_idle_time && args.take("freq", 1)) {
+      has_frequency = true;
+      if (const auto frequency = to_integer(args.next()); frequency < 0 || frequency > 255)
+        fail("ERR Invalid FREQ value, must be >= 0 and <= 255");
+    } else {
+      fail_syntax();
+    }
+  }
+  return options;
+}
+
+/// The type and the value.
+std::string_view checked_content(std::string_view payload) {
+  if (payload.size() >= kVersionBytes + kChecksumBytes) {
+    rdb::ByteReader in(payload);
+    const auto content = in.take(payload.size() - kVersionBytes - kChecksumBytes);
+    const auto version = in.little_endian(kVersionBytes);
+    const auto checksum = payload_checksum(payload.substr(0, in.position()));
+    if (version <= rdb::kNewestVersion && in.little_endian(kChecksumBytes) == checksum)
+      return content;
+  }
+  fail("ERR DUMP payload version or checksum are wrong");
+}
+
+Reply restore(Transaction& tx, const RedisCommand& command) {
+  const auto key = command.args[1].view();
+  const auto options = parse_restore_options(command);
+  if (!options.replace && tx.meta(key))
+    fail("BUSYKEY Target key name already exists.");
+  const auto ttl = to_integer(command.args[2].view());
+  if (ttl < 0)
+    fail("ERR Invalid TTL value, must be >= 0");
+  rdb::Reader in(checked_content(command.args[3].view()), tx.budget());
+  const auto expire_at_ms =
+      static_cast<std::uint64_t>(ttl) + (ttl == 0 || options.absolute_ttl ? 0 : tx.now_ms());
+  if (expire_at_ms > std::uint64_t{std::numeric_limits<std::int64_t>::max()})
+    return errors::invalid_expire("restore");
+  try {
+    const auto type = static_cast<rdb::Type>(in.byte());
+    rdb::read_value(in, type, tx, key, expire_at_ms);
+    rdb::require(in.left() == 0, "bytes follow the value");
+  } catch (const rdb::Malformed& malformed) {
+    fail(std::string("ERR Bad data format: ") + malformed.reason);
+  }
+  if (expire_at_ms == 0 || expire_at_ms > tx.now_ms())
+    tx.notify(EventClass::generic, "restore", key);
+  return Reply::ok();
+}
+
+}  // namespace
+
+std::span<const CommandSpec> dump_commands() {
+  static constexpr CommandSpec kCommands[] = {
+      {.name = "dump",
+       .arity = 2,
+       .place = CommandPlace::read,
+       .first_key = 1,
+       .last_key = 1,
+       .key_step = 1,
+       .flags = kFlagReadonly,
+       .categories = "@keyspace @read @slow",
+       .summary = "Serializes the value of a key for RESTORE.",
+       .since = "2.6.0",
+       .group = "generic",
+       .complexity = "O(N) with N the size of the value",
+       .arguments = "key:key",
+       .key_flags = "RO access",
+       .tips = "nondeterministic_output",
+       .handler = dump},
+      {.name = "restore",
+       .arity = -4,
+       .place = CommandPlace::write,
+       .first_key = 1,
+       .last_key = 1,
+       .key_step = 1,
+       .flags = kFlagWrite | kFlagDenyoom,
+       .categories = "@keyspace @write @slow @dangerous",
+       .summary = "Makes a key from a value that DUMP serialized.",
+       .since = "2.6.0",
+       .group = "generic",
+       .complexity = "O(N log N) with N the number of elements",
+       .arguments = "key:key ttl:integer serialized-value:string replace?=REPLACE@3.0.0 absttl?=ABSTTL@5.0.0 "
+                    "seconds:integer?=IDLETIME@5.0.0 frequency:integer?=FREQ@5.0.0",
+       .key_flags = "OW update",
+       .handler = restore},
+  };
+  return kCommands;
+}
+
+}  // namespace kiwi

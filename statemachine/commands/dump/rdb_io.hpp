@@ -1,0 +1,84 @@
+#pragma once
+
+// The lengths and strings that Redis' RDB format is made of.
+//
+//   length:  00 and 6 bits  |  01 and 14 bits  |  80 be32  |  81 be64
+//   string:  length, bytes  |  c0 i8  |  c1 le16  |  c2 le32  |  c3, length, length when expanded, LZF data
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "statemachine/commands/dump/byte_reader.hpp"
+#include "statemachine/commands/dump/packed.hpp"
+#include "statemachine/transaction/budget.hpp"
+
+namespace kiwi::rdb {
+
+/// The byte before a value. Those of modules are missing.
+enum class Type : std::uint8_t {
+  string = 0,
+  list = 1,
+  set = 2,
+  zset = 3,  // scores as text
+  hash = 4,
+  zset_2 = 5,
+  hash_zipmap = 9,
+  list_ziplist = 10,
+  set_intset = 11,
+  zset_ziplist = 12,
+  hash_ziplist = 13,
+  list_quicklist = 14,
+  stream = 15,
+  hash_listpack = 16,
+  zset_listpack = 17,
+  list_quicklist_2 = 18,
+  stream_2 = 19,
+  set_listpack = 20,  // this and the next came with version 11
+  stream_3 = 21,
+};
+
+/// Throws Malformed and OverBudget. `bytes` and `budget` must outlive it.
+class Reader : public ByteReader {
+ public:
+  Reader(std::string_view bytes, Budget& budget) : ByteReader(bytes), budget_(budget) {}
+
+  std::uint64_t length() { return length_from(byte()); }
+  /// At most as long as an argument of a command.
+  std::string string();
+  /// The elements that are packed into the next string. `memory` holds them.
+  std::vector<std::string> packed(Packing packing, WorkingMemory& memory);
+  Budget& budget() const { return budget_; }
+
+ private:
+  std::uint64_t length_from(std::uint64_t first);
+  std::string string_up_to(std::uint64_t most, WorkingMemory& memory);
+  void admit(std::uint64_t bytes, std::uint64_t most, WorkingMemory& memory);
+
+  Budget& budget_;
+};
+
+/// Charges `budget` for what it writes, as for a reply. It never compresses: the bytes depend on the value
+/// only.
+class Writer {
+ public:
+  explicit Writer(Budget& budget) : budget_(budget) {}
+
+  void raw(std::string_view bytes);
+  void little_endian(std::uint64_t number, std::size_t bytes);
+  void type(Type type) { little_endian(static_cast<std::uint8_t>(type), 1); }
+  void length(std::uint64_t number);
+  void string(std::string_view text);
+
+  Budget& budget() const { return budget_; }
+  std::string_view bytes() const { return bytes_; }
+  std::string finish() { return std::move(bytes_); }
+
+ private:
+  Budget& budget_;
+  std::string bytes_;
+};
+
+}  // namespace kiwi::rdb
