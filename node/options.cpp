@@ -96,6 +96,27 @@ void define_clients(CLI::App& app, NodeOptions& o) {
              "gets -TIMEOUT, and its outcome is unknown");
 }
 
+/// The name is one word of the message +switch-master.
+std::string master_name_error(const std::string& name) {
+  const bool one_word =
+      !name.empty() && std::ranges::all_of(name, [](char c) { return c >= '!' && c <= '~'; });
+  return one_word ? "" : "must be one word of printable ASCII";
+}
+
+void define_discovery(CLI::App& app, NodeOptions& o) {
+  app.option_defaults()->group("Clients");
+  app.add_option("--cluster-enabled", o.cluster_enabled,
+                 "What clients are told: yes (a Redis Cluster of one shard) or no (a standalone Redis)")
+      ->transform(CLI::IsMember({"yes", "no"}, CLI::ignore_case))
+      ->option_text("yes|no")
+      ->capture_default_str();
+  app.add_option("--sentinel-master-name", o.sentinel_master_name,
+                 "The name under which SENTINEL reports the leader")
+      ->check(master_name_error)
+      ->option_text("NAME")
+      ->capture_default_str();
+}
+
 void define_raft(CLI::App& app, NodeOptions& o) {
   app.option_defaults()->group("Raft");
   add_number(app, "--election-timeout-ms", "MS", o.election_timeout_ms, 50u, 60'000u,
@@ -181,6 +202,7 @@ void define_process(CLI::App& app, NodeOptions& o, Raw& raw) {
 void define(CLI::App& app, NodeOptions& o, Raw& raw) {
   define_identity(app, o, raw);
   define_clients(app, o);
+  define_discovery(app, o);
   define_raft(app, o);
   define_storage(app, o);
   define_log_retention(app, o);

@@ -35,6 +35,8 @@ struct NodeOptions {
   std::uint64_t total_query_buffer_bytes = 1u << 30;
   std::uint32_t idle_timeout_s = 0;  // 0: none
   std::uint32_t tcp_keepalive_s = 300;
+  std::string cluster_enabled = "yes";  // or "no"
+  std::string sentinel_master_name = "mymaster";
   std::uint32_t tick_ms = 50;
   std::uint32_t election_timeout_ms = 500;  // drawn from this to twice this
   std::uint32_t heartbeat_ms = 100;

@@ -11,8 +11,10 @@ kiwi_library(server FAULT_VARIANT
     info_raft.cpp
     raft_commands.cpp
     refusal.cpp
+    sentinel.cpp
     server_config.cpp
     session.cpp
     session_client.cpp
+    topology.cpp
     words.cpp
   LINK kiwi::messages kiwi::raft kiwi::statemachine)

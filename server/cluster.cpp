@@ -10,6 +10,7 @@
 #include "messages/codec.hpp"
 #include "messages/key_slot.hpp"
 #include "server/node_status.hpp"
+#include "server/topology.hpp"
 
 namespace kiwi {
 
@@ -20,42 +21,6 @@ constexpr std::int64_t kLastSlot = kSlots - 1;
 
 Reply text(std::string_view words) { return Reply::bulk(std::string(words)); }
 Reply number(std::uint64_t n) { return Reply::of(static_cast<std::int64_t>(n)); }
-
-const Member* leader_of(const NodeStatus& status) {
-  if (!status.has_cluster || !status.leader || status.removed)
-    return nullptr;
-  const auto* member = status.membership.find(status.leader);
-  // It leads until its own removal is committed, or by a membership that this log does not hold yet.
-  const bool outside = member == nullptr && status.leader_outside.id == status.leader;
-  return outside ? &status.leader_outside : member;
-}
-
-bool learns(const NodeStatus& status, NodeId node) {
-  const auto& learners = status.membership.learners;
-  return std::binary_search(learners.begin(), learners.end(), node);
-}
-
-/// Leader first, then the others by id.
-std::vector<const Member*> members_of(const NodeStatus& status, const Member* leader) {
-  std::vector<const Member*> out;
-  if (leader != nullptr)
-    out.push_back(leader);
-  for (const auto& member : status.membership.members)
-    if (&member != leader)
-      out.push_back(&member);
-  return out;
-}
-
-/// As far as this node can tell: the leader by what it hears, another node by its link.
-bool reachable(const NodeStatus& status, NodeId node) {
-  if (node == status.id)
-    return true;
-  for (const auto& follower : status.followers)
-    if (follower.id == node)
-      return follower.recently_active;
-  const auto& peers = status.connected_peers;
-  return std::find(peers.begin(), peers.end(), node) != peers.end();
-}
 
 /// redis-py takes the code off an error and then looks for the word in the rest, to know that it may ask the
 /// next node: so it is there twice.
@@ -74,7 +39,7 @@ Reply slots(const NodeStatus& status) {
   std::vector<Reply> range{Reply::of(kFirstSlot), Reply::of(kLastSlot)};
   for (const auto* member : members_of(status, leader)) {
     // As in Redis, a replica that is down is left out; the leader never is. A learner has not caught up.
-    if (member != leader && (!reachable(status, member->id) || learns(status, member->id)))
+    if (member != leader && (!reachable(status, member->id) || status.membership.is_learner(member->id)))
       continue;
     range.push_back(
         Reply::array({text(member->address.host), number(member->address.redis_port),
@@ -100,7 +65,8 @@ Reply shard_node(const NodeStatus& status, const Member& member, const Member* l
   for (const auto& follower : status.followers)
     if (follower.id == member.id)
       add("replication-offset", number(follower.match.value));
-  const bool behind = learns(status, member.id) || (member.id == status.id && !status.caught_up);
+  const bool behind =
+      status.membership.is_learner(member.id) || (member.id == status.id && !status.caught_up);
   const bool catching_up = &member != leader && behind;
   add("health", text(!reachable(status, member.id) ? "fail" : catching_up ? "loading" : "online"));
   return Reply::map(std::move(out));
@@ -122,7 +88,7 @@ Reply shards(const NodeStatus& status) {
 std::string node_line(const NodeStatus& status, const Member& member, const Member* leader) {
   const bool is_leader = &member == leader;
   std::string flags = member.id == status.id ? "myself," : "";
-  flags += is_leader ? "master" : "slave";
+  flags += is_leader ? "master" : leader != nullptr ? "slave" : "noflags";
   const bool up = reachable(status, member.id);
   // "fail?" is Redis' word for: this node cannot reach it; what the others see is not known.
   if (!up)
@@ -138,6 +104,8 @@ std::string node_line(const NodeStatus& status, const Member& member, const Memb
 
 Reply nodes(const NodeStatus& status) {
   const auto* leader = leader_of(status);
+  if (leader == nullptr && reachable_voters(status) >= majority_of_voters(status))
+    return cluster_down(status);
   std::string lines;
   for (const auto* member : members_of(status, leader)) lines += node_line(status, *member, leader);
   if (!status.membership.contains(status.id))

@@ -4,12 +4,13 @@
 // replicas the other members. So a client that knows any node finds the leader, and again after a fail-over.
 //
 // States, and what clients make of them:
-//   leader known     SLOTS and SHARDS name it; cluster_state:ok.
-//   no leader known  SLOTS and SHARDS answer CLUSTERDOWN and cluster_state is fail: a client that looks for
-//   the
-//                    cluster goes on to the next node it knows (redis-py) or tries again later (ioredis). An
-//                    empty list would be taken for an answer and leave the client without any node.
-//   no cluster       as without a leader, with words of its own; NODES shows this node alone.
+//   leader known  SLOTS, SHARDS and NODES name it; cluster_state:ok.
+//   election      All three answer CLUSTERDOWN and cluster_state is fail: a client that looks for the cluster
+//                 goes on to the next node it knows (redis-py) or tries again later (ioredis). A list without
+//                 a master would be taken for an answer and leave the client without any node.
+//   no majority   The same, but NODES lists the members, for whoever wants to know which are down. It gives
+//                 them no role: ruby-redis drops every "slave" for good, even if that leaves none.
+//   no cluster    As without a majority, with words of its own; NODES shows this node alone.
 
 #include <string>
 #include <string_view>

@@ -47,7 +47,7 @@ std::vector<ConfigParameter> immutable_parameters(const ConfigFacts& facts) {
   constexpr std::string_view kImmutable = "can't set immutable config";
   return {
       {"bind", facts.bind, kAnyText, kImmutable},
-      {"cluster-enabled", "yes", kYesOrNo, kImmutable},
+      {"cluster-enabled", facts.cluster_enabled ? "yes" : "no", kYesOrNo, kImmutable},
       {"daemonize", "no", kYesOrNo, kImmutable},
       {"databases", std::to_string(kDatabases), kAnyCount, kImmutable},
       {"dir", facts.dir, kAnyText, kImmutable},

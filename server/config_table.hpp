@@ -34,6 +34,7 @@ struct ConfigFacts {
   std::string dir = {};
   std::string log_level = "notice";  // as Redis names them: debug, verbose, notice, warning
   std::string read_mode = "quorum";  // or lease
+  bool cluster_enabled = true;
   ClientLimits limits = {};
   /// Makes the log follow a new `log_level`. Empty: there is no log.
   std::function<void(std::string_view)> set_log_level = {};

@@ -21,12 +21,19 @@ struct ServerEnvironment {
   std::string run_id;  // 40 hex digits drawn at start
   std::uint16_t redis_port = 0;
   std::uint16_t raft_port = 0;
-  std::string os;           // "Linux 6.1.0 x86_64"; empty: not shown
-  std::string executable;   // empty: not shown
-  std::string config_file;  // empty: none
+  std::string os;                        // "Linux 6.1.0 x86_64"; empty: not shown
+  std::string executable;                // empty: not shown
+  std::string config_file;               // empty: none
+  bool forwards = false;                 // --follower-mode forward
+  bool cluster_enabled = true;           // false: it presents itself as a standalone Redis
+  std::string master_name = "mymaster";  // for SENTINEL
   /// The one part that changes. It is here so that it outlives a Redis port that is closed and opened again.
   std::shared_ptr<ServerConfig> config = std::make_shared<ServerConfig>();
 };
+
+inline std::string_view redis_mode(const ServerEnvironment& environment) {
+  return environment.cluster_enabled ? "cluster" : "standalone";
+}
 
 /// Figures of the process at the moment of the question; filled by whoever asks the operating system
 /// (the node's door), not by server/.

@@ -7,6 +7,7 @@
 #include "server/client_registry.hpp"
 #include "server/environment.hpp"
 #include "server/node_status.hpp"
+#include "server/topology.hpp"
 #include "server/words.hpp"
 #include "statemachine/commands/common/text.hpp"
 
@@ -57,13 +58,15 @@ Reply read_hello(const RedisCommand& command, ClientInfo& client) {
   return Reply::nil();
 }
 
-Reply hello_reply(const ClientInfo& client, RespVersion version, const NodeStatus& status) {
+Reply hello_reply(const ClientInfo& client, RespVersion version, const NodeStatus& status,
+                  const ServerEnvironment& environment) {
   auto text = [](std::string_view words) { return Reply::bulk(std::string(words)); };
-  const bool leads = status.role == raft::Role::leader;
+  const auto* role = reports_master(status, environment) ? "master" : "replica";
   return Reply::map({text("server"), text("redis"), text("version"), text(kRedisVersion), text("proto"),
                      Reply::of(static_cast<std::int64_t>(version)), text("id"),
-                     Reply::of(static_cast<std::int64_t>(client.id)), text("mode"), text("cluster"),
-                     text("role"), text(leads ? "master" : "replica"), text("modules"), Reply::array({})});
+                     Reply::of(static_cast<std::int64_t>(client.id)), text("mode"),
+                     text(redis_mode(environment)), text("role"), text(role), text("modules"),
+                     Reply::array({})});
 }
 
 Reply authenticate(const RedisCommand& command) {

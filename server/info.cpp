@@ -18,7 +18,7 @@ void info_server(const InfoSources& from, InfoText& out) {
   // The version of Redis that Kiwi answers like; clients choose their commands by it.
   out.add("redis_version", kRedisVersion);
   out.add("kiwi_version", environment.kiwi_version);
-  out.add("redis_mode", "cluster");
+  out.add("redis_mode", redis_mode(environment));
   if (!environment.os.empty())
     out.add("os", environment.os);
   out.add("arch_bits", sizeof(void*) * 8);
@@ -124,9 +124,9 @@ void info_cpu(const InfoSources& from, InfoText& out) {
   out.add("used_cpu_user", seconds(from.process.cpu_user_us));
 }
 
-void info_cluster(const InfoSources&, InfoText& out) {
+void info_cluster(const InfoSources& from, InfoText& out) {
   out.section("Cluster");
-  out.add("cluster_enabled", 1);
+  out.add("cluster_enabled", from.environment.cluster_enabled ? 1 : 0);
 }
 
 void info_keyspace(const InfoSources& from, InfoText& out) {

@@ -3,6 +3,7 @@
 #include "messages/hex.hpp"
 #include "server/info.hpp"
 #include "server/node_status.hpp"
+#include "server/topology.hpp"
 
 namespace kiwi {
 
@@ -150,10 +151,10 @@ void add_snapshots(const SnapshotFigures& snapshots, InfoText& out) {
 // For clients that know Redis' replication only. What it calls an offset is the index in the log.
 void info_replication(const InfoSources& from, InfoText& out) {
   const auto& status = from.status;
-  const bool leads = status.role == raft::Role::leader;
+  const bool is_master = reports_master(status, from.environment);
   out.section("Replication");
-  out.add("role", leads ? "master" : "slave");
-  if (!leads) {
+  out.add("role", is_master ? "master" : "slave");
+  if (!is_master) {
     const auto* leader = status.leader ? status.membership.find(status.leader) : nullptr;
     if (leader != nullptr) {
       out.add("master_host", leader->address.host);
@@ -161,7 +162,7 @@ void info_replication(const InfoSources& from, InfoText& out) {
     }
     out.add("master_link_status", leader != nullptr ? "up" : "down");
     out.add("slave_repl_offset", status.applied.value);
-    out.add("slave_read_only", 1);
+    out.add("slave_read_only", forwards_writes(status, from.environment) ? 0 : 1);
   }
   out.add("connected_slaves", [&] {
     std::uint64_t active = 0;
@@ -177,7 +178,7 @@ void info_replication(const InfoSources& from, InfoText& out) {
                                                     ",port=" + std::to_string(member->address.redis_port) +
                                                     ",state=online,offset=" + to_string(follower.match));
   }
-  if (leads)
+  if (is_master)
     out.add("master_repl_offset", status.last_log.index.value);
 }
 

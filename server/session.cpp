@@ -13,6 +13,7 @@
 #include "server/info.hpp"
 #include "server/node_status.hpp"
 #include "server/raft_commands.hpp"
+#include "server/sentinel.hpp"
 #include "statemachine/commands/common/arguments.hpp"
 #include "statemachine/commands/common/text.hpp"
 #include "statemachine/transaction/command_error.hpp"
@@ -74,6 +75,8 @@ Step Session::handle(const RedisCommand& command, std::uint64_t now_ms) {
   const bool is_subcommand = !spec->container.empty();
   info_.last_command = is_subcommand ? spec->container : spec->name;
   info_.last_subcommand = is_subcommand ? spec->name : std::string_view();
+  if (spec->container == "cluster" && !environment_->cluster_enabled)
+    return reply_now(Reply::error("ERR This instance has cluster support disabled"));
   const bool fast = (spec->flags & kFlagFast) != 0;
   switch (spec->place) {
     case CommandPlace::write:
@@ -170,7 +173,11 @@ Reply Session::answer(const RedisCommand& command, RespVersion version, const No
   if (spec->container == "cluster")
     return cluster_reply(spec->name, with_announced_addresses(status));
   if (spec->name == "hello")
-    return hello_reply(info_, version, status);
+    return hello_reply(info_, version, status, *environment_);
+  if (spec->container == "sentinel")
+    return sentinel_reply(spec->name, command, with_announced_addresses(status), *environment_);
+  if (spec->name == "role")
+    return role_reply(with_announced_addresses(status), *environment_);
   if (spec->name == "raft.nodes")
     return raft_nodes_reply(status);
   if (spec->container == "raft.snapshot")

@@ -67,7 +67,11 @@ std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& opt
     e->os = std::string(system.sysname) + " " + system.release + " " + system.machine;
   e->executable = absolute("/proc/self/exe");
   e->config_file = options.config.empty() ? "" : absolute(options.config);
+  e->forwards = options.follower_mode == "forward";
+  e->cluster_enabled = options.cluster_enabled == "yes";
+  e->master_name = options.sentinel_master_name;
   ConfigFacts facts;
+  facts.cluster_enabled = e->cluster_enabled;
   facts.port = identity.address.redis_port;
   facts.bind = options.bind.empty() ? identity.address.host : options.bind;
   facts.dir = absolute(options.dir);

@@ -7,6 +7,7 @@
 #include "messages/assert.hpp"
 #include "statemachine/commands/command_rows_connection.hpp"
 #include "statemachine/commands/command_rows_node.hpp"
+#include "statemachine/commands/command_rows_sentinel.hpp"
 #include "statemachine/commands/command_table.hpp"
 #include "statemachine/commands/common/command_groups.hpp"
 #include "statemachine/commands/common/text.hpp"
@@ -23,6 +24,7 @@ std::vector<CommandSpec> declared_commands() {
   const Group groups[] = {
       {command_rows::kConnection},
       {command_rows::kNode},
+      {command_rows::kSentinel},
       {string_write_commands()},
       {string_read_commands()},
       {number_commands()},
@@ -151,6 +153,7 @@ std::span<const CommandSpec> subcommands_of(std::string_view container) {
       {"raft.snapshot", command_rows::kRaftSnapshotSubcommands},
       {"xgroup", xgroup_subcommands()},
       {"xinfo", xinfo_subcommands()},
+      {"sentinel", command_rows::kSentinelSubcommands},
   };
   for (const auto& c : kContainers)
     if (is_word(container, c.name))

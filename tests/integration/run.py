@@ -50,6 +50,7 @@ TESTS = [
     Test("deadlines", 120),
     Test("redirect", 180, in_quick=False),
     Test("redirect_ioredis", 300, in_quick=False),
+    Test("discovery", 180, in_quick=False),
     Test("pipeline_order", 120, in_quick=False),
     Test("counters", 180, in_quick=False),
     Test("failover_time", 120),

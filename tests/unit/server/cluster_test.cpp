@@ -81,7 +81,17 @@ TEST(Cluster, WithoutALeaderClientsAreSentOn) {
   EXPECT_EQ(s.says("CLUSTER SHARDS"), down);
   EXPECT_THAT(s.says("CLUSTER INFO"), HasSubstr("cluster_state:fail\r\ncluster_slots_assigned:0\r\n"));
   EXPECT_THAT(s.says("CLUSTER INFO"), HasSubstr("cluster_known_nodes:3\r\ncluster_size:0\r\n"));
-  EXPECT_THAT(s.says("CLUSTER NODES"), Not(HasSubstr("master")));
+  EXPECT_EQ(s.says("CLUSTER NODES"), down);
+}
+
+TEST(Cluster, WithoutAMajorityMembersAreListedWithoutRoles) {
+  Server s;
+  s.status = no_leader_status();
+  s.status.connected_peers = {};
+  const auto nodes = s.says("CLUSTER NODES");
+  EXPECT_THAT(nodes, HasSubstr(name_of(3) + " 10.0.0.3:7003@17003 noflags,fail? - "));
+  EXPECT_THAT(nodes, Not(HasSubstr("master")));
+  EXPECT_THAT(nodes, Not(HasSubstr("slave")));
 }
 
 TEST(Cluster, WithoutAClusterItSaysSo) {

@@ -1,0 +1,26 @@
+#pragma once
+
+// Every node answers as a Redis Sentinel that monitors one master, the Raft leader; the other members are its
+// replicas and the other sentinels.
+//
+// Without a leader the node monitors nothing: MASTERS is empty and the address is null. Every Sentinel client
+// then asks its next sentinel, while an error would make redis-py give up.
+
+#include <string_view>
+
+#include "messages/client.hpp"
+#include "messages/reply.hpp"
+
+namespace kiwi {
+
+struct NodeStatus;
+struct ServerEnvironment;
+
+/// `subcommand` is the name in the command table.
+Reply sentinel_reply(std::string_view subcommand, const RedisCommand& command, const NodeStatus& status,
+                     const ServerEnvironment& environment);
+
+/// ROLE, by which a Sentinel client verifies the node that it was sent to. Offsets are log indexes.
+Reply role_reply(const NodeStatus& status, const ServerEnvironment& environment);
+
+}  // namespace kiwi

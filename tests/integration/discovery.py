@@ -1,0 +1,110 @@
+"""What a node tells clients that look for the leader: CLUSTER, SENTINEL, ROLE, and --cluster-enabled no."""
+import redis
+
+from kiwi import resp
+from kiwi.check import eventually, expect, expect_equal, run, run_cases
+from kiwi.cluster import Cluster
+
+FORWARD = ["--follower-mode", "forward"]
+
+
+def as_dict(pairs):
+    return dict(zip(pairs[::2], pairs[1::2]))
+
+
+def masters_named(connection):
+    """By CLUSTER SLOTS, NODES and SHARDS: a port each, or None for CLUSTERDOWN. The whole is None if the leader
+    changed between the questions."""
+    before, slots, nodes, shards, after = connection.pipeline(
+        [("CLUSTER", question) for question in ("INFO", "SLOTS", "NODES", "SHARDS", "INFO")])
+    if before != after:
+        return None
+
+    def of_nodes():
+        ports = [int(line.split(b":")[1].split(b"@")[0]) for line in nodes.splitlines() if b"master" in line]
+        expect_equal(len(ports), 1, f"masters in {nodes}")
+        return ports[0]
+
+    def of_shards():
+        return next(node[b"port"] for node in map(as_dict, shards[0][3]) if node[b"role"] == b"master")
+
+    return [None if isinstance(reply, resp.Error) else port()
+            for reply, port in ((slots, lambda: slots[0][2][1]), (nodes, of_nodes), (shards, of_shards))]
+
+
+def cluster_commands_agree_through_an_election(_options):
+    with Cluster(3) as cluster:
+        old = cluster.wait_leader()
+        follower = cluster.followers(old)[0]
+        eventually(20.0, "the follower reaches all", lambda: b"fail" not in follower.call("CLUSTER", "NODES"))
+        with follower.connect(20.0) as connection:
+            old.kill9()
+            for _ in range(500_000):
+                named = masters_named(connection)
+                expect(named is None or len(set(named)) == 1, f"SLOTS, NODES and SHARDS name {named}")
+                if named and named[0] not in (None, old.redis_port):
+                    return
+        expect(False, "no new leader")
+
+
+def sentinels_name_the_leader(_options):
+    with Cluster(3, extra=["--sentinel-master-name", "jobs"]) as cluster:
+        leader = cluster.wait_leader()
+        address = ("127.0.0.1", leader.redis_port)
+        followers = sorted(("127.0.0.1", node.redis_port) for node in cluster.followers(leader))
+        for node in cluster.nodes:
+            sentinel = redis.Sentinel([("127.0.0.1", node.redis_port)], min_other_sentinels=2)
+            eventually(20.0, "both replicas", lambda: sorted(sentinel.discover_slaves("jobs")) == followers)
+            expect_equal(sentinel.discover_master("jobs"), address, "the master")
+            asked = sentinel.sentinels[0]
+            expect_equal(asked.sentinel_get_master_addr_by_name("jobs"), (b"127.0.0.1", address[1]), "its address")
+            expect_equal(asked.sentinel_master("jobs")["quorum"], 2, "the quorum")
+            expect_equal({other["port"] for other in asked.sentinel_sentinels("jobs")},
+                         {other.redis_port for other in cluster.nodes if other is not node}, "the other sentinels")
+            expect_equal(node.call("SENTINEL", "MYID"), node.call("CLUSTER", "MYID"), "its name")
+            expect_equal(node.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"), resp.NilArray(), "another name")
+            expect_equal(node.call("SENTINEL", "REPLICAS", "x"), "ERR No such master with that name", "another name")
+            if node is not leader:
+                expect_equal(node.call("ROLE")[:3], [b"slave", b"127.0.0.1", leader.redis_port], "ROLE")
+        role, _offset, replicas = leader.call("ROLE")
+        expect_equal((role, sorted((host.decode(), int(port)) for host, port, _ in replicas)),
+                     (b"master", followers), "ROLE of the leader")
+
+
+def a_minority_names_no_master(_options):
+    with Cluster(3) as cluster:
+        last = cluster.followers()[0]
+        for node in cluster.nodes:
+            if node is not last:
+                node.kill9()
+        eventually(20.0, "no master", lambda: last.call("SENTINEL", "MASTERS") == [])
+        eventually(20.0, "no quorum", lambda: last.call("SENTINEL", "CKQUORUM", "mymaster").code == "NOQUORUM")
+        expect_equal(last.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"), resp.NilArray(), "the address")
+        expect_equal(last.call("SENTINEL", "MASTER", "mymaster").code, "MASTERDOWN", "SENTINEL MASTER")
+        expect_equal(last.call("ROLE"), [b"slave", b"", 0, b"connect", -1], "ROLE")
+        expect_equal(sorted(line.split()[2] for line in last.call("CLUSTER", "NODES").splitlines()),
+                     [b"myself,noflags", b"noflags,fail?", b"noflags,fail?"], "CLUSTER NODES")
+
+
+def self_description(node):
+    info, hello = node.info("everything"), as_dict(node.call("HELLO"))
+    return [info["redis_mode"], hello[b"mode"].decode(), info["cluster_enabled"],
+            node.call("CONFIG", "GET", "cluster-enabled")[1].decode(), str(node.call("CLUSTER", "KEYSLOT", "")),
+            info["role"], hello[b"role"].decode(), node.call("ROLE")[0].decode()]
+
+
+def followers_describe_themselves(_options):
+    clustered = ["cluster", "cluster", "1", "yes", "0"]
+    standalone = ["standalone", "standalone", "0", "no", "ERR This instance has cluster support disabled"]
+    replica, master = ["slave", "replica", "slave"], ["master"] * 3
+    for flags, wanted in ((FORWARD, clustered + replica), (["--cluster-enabled", "no"], standalone + replica),
+                          (["--cluster-enabled", "no", *FORWARD], standalone + master)):
+        with Cluster(2, extra=flags) as cluster:
+            follower = cluster.followers()[0]
+            eventually(20.0, "the feature level", lambda: follower.info()["raft_feature_level"] != "2")
+            expect_equal(self_description(follower), wanted, " ".join(flags))
+
+
+if __name__ == "__main__":
+    run(lambda options: run_cases(options, [cluster_commands_agree_through_an_election, sentinels_name_the_leader,
+                                            a_minority_names_no_master, followers_describe_themselves]))
