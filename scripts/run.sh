@@ -101,12 +101,12 @@ show_tail() {
   printf -- '--- last lines of %s\n' "$(log_of "$1")" >&2
   tail -n 15 "$(log_of "$1")" >&2
 }
-# The node that answers a linearizable read; nothing when there is none.
+# The node that leads and serves; nothing when there is none.
 find_leader() {
   local i answer
   for i in "${!pid_of[@]}"; do
-    answer="$(timeout 2 redis-cli -p "$(redis_port "$i")" EXISTS kiwi:who-leads 2>/dev/null || true)"
-    if [[ "$answer" =~ ^[0-9]+$ ]]; then
+    answer="$(timeout 2 redis-cli -p "$(redis_port "$i")" INFO raft 2>/dev/null || true)"
+    if [[ "$answer" == *raft_role:leader*raft_leader_ready:1* ]]; then
       say "$i"
       return 0  # a bare return inside a trap would give the status from before the signal
     fi
@@ -138,7 +138,7 @@ for ((i = 1; i <= nodes; i++)); do
   # In a session of its own, so that Ctrl-C reaches this script only; and never outliving it.
   setsid setpriv --pdeathsig TERM "$node_binary" --id "$i" --dir "$data/node-$i" \
     --address "127.0.0.1:$(redis_port "$i")@$(raft_port "$i")" --initial-cluster "$members" \
-    </dev/null >>"$(log_of "$i")" 2>&1 &
+    --follower-mode forward </dev/null >>"$(log_of "$i")" 2>&1 &
   pid_of[$i]=$!
   say "node $i: pid $!, redis port $(redis_port "$i"), raft port $(raft_port "$i"), log $(log_of "$i")"
 done
@@ -158,12 +158,12 @@ done
 
 step "node $leader leads; a write and a read through node 1"
 for command in "SET greeting hello-from-kiwi" "GET greeting"; do
-  say "\$ redis-cli -c -p $port $command"
+  say "\$ redis-cli -p $port $command"
   # shellcheck disable=SC2086
-  redis-cli -c -p "$port" $command
+  redis-cli -p "$port" $command
 done
 say ""
-say "connect with:  redis-cli -c -p $port"
+say "connect with:  redis-cli -p $port"
 say "Ctrl-C stops the cluster; the data stays in $data"
 
 while true; do

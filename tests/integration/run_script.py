@@ -48,7 +48,7 @@ class RunScript:
 
 
 def redis_cli(port, *arguments):
-    done = subprocess.run(["redis-cli", "-c", "-p", str(port), *arguments], timeout=20, check=False,
+    done = subprocess.run(["redis-cli", "-p", str(port), *arguments], timeout=20, check=False,
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     return done.stdout.decode().strip()
 
@@ -64,8 +64,9 @@ def main(_):
     try:
         first = start("--nodes", "3")
         first.wait_ready()
-        expect("hello-from-kiwi" in first.output() and f"redis-cli -c -p {port}" in first.output(), first.output())
-        expect_equal(redis_cli(port, "SET", "kept", "over the second run"), "OK", "SET")
+        expect("hello-from-kiwi" in first.output() and f"redis-cli -p {port}" in first.output(), first.output())
+        for each in range(3):
+            expect_equal(redis_cli(port + each, "SET", "kept", "over the second run"), "OK", "SET at any node")
         taken = start("--nodes", "3")
         expect_equal(taken.process.wait(20), 1, "exit code of a second run.sh on the same port")
         expect(f"port {port} is in use" in taken.output(), taken.output())
