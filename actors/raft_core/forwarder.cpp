@@ -13,8 +13,10 @@ namespace {
 constexpr std::uint64_t kForwardRequestBytes = 256u << 10;
 /// Well below what the queue to a peer holds.
 constexpr std::uint64_t kMostForwardedBytes = 4u << 20;
-/// A message can be lost without any sign of it. After so long without progress all is sent again.
+/// A message can be lost without any sign of it. After so long without progress all is sent again, and then
+/// after twice as long each time: the leader may just be slow.
 constexpr std::uint64_t kForwardPatienceTicks = 10;
+constexpr unsigned kMostStalls = 3;
 
 }  // namespace
 
@@ -98,7 +100,9 @@ void Forwarder::tick() {
   give_up(AnswerKind::no_leader, is_late);
   if (writes_.empty())
     progress_tick_ = now_ticks_;
-  if (resend_at_tick_ || now_ticks_ > progress_tick_ + kForwardPatienceTicks)
+  const bool stalled = now_ticks_ > progress_tick_ + (kForwardPatienceTicks << stalls_);
+  stalls_ = writes_.empty() ? 0 : std::min(stalls_ + (stalled ? 1 : 0), kMostStalls);
+  if (resend_at_tick_ || stalled)
     resend();
   // A round costs little, and any later one serves the earlier reads too.
   if (confirmed_reads_ < reads_.size() && reads_[confirmed_reads_].command.since_tick + 1 < now_ticks_)
@@ -135,11 +139,11 @@ void Forwarder::rejected(const ForwardRejection& rejection) {
       if (auto* write = awaited(sequence); write != nullptr && write->copies > 0)
         --write->copies;
   }
-  if (rejection.kind != AnswerKind::no_space)
+  if (rejection.kind != AnswerKind::no_space && rejection.kind != AnswerKind::overloaded)
     return;
-  // It may last, and the client should hear why.
+  // These may last, and the client should hear why.
   for (std::size_t i = 0, size = writes_.size(); i < size; ++i)
-    if (auto& write = writes_[i]; !write.ended && write.copies == 0 && write.command.is_write)
+    if (auto& write = writes_[i]; !write.ended && write.copies == 0)
       end(write, rejection.kind);
   forget_ended_writes();
 }
@@ -173,6 +177,7 @@ void Forwarder::applied(const SessionHeader& header, Index index, Applied how, R
     return;
   }
   progress_tick_ = now_ticks_;
+  stalls_ = 0;
   end(*write, AnswerKind::done, {index, std::move(reply)});
   forget_ended_writes();
 }

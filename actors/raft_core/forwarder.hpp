@@ -122,6 +122,7 @@ class Forwarder {
   std::uint64_t next_to_send_ = 1;
   std::uint64_t bytes_in_flight_ = 0;  // of the writes below next_to_send_ that have not ended
   bool resend_at_tick_ = false;
+  unsigned stalls_ = 0;              // resends for want of progress, in a row
   std::uint64_t progress_tick_ = 0;  // when a write last ended or was resent, or there was none
 
   std::deque<PendingRead> reads_;  // by round

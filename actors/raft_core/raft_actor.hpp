@@ -195,7 +195,7 @@ struct RaftState {
   /// what this node's log holds already: a client that was told of its write and asks here then mostly sees
   /// it.
   void stale_read_for(Origin origin, Bytes payload);
-  void release_stale_reads();
+  void release_stale_reads(bool all = false);
   /// Requires an index that the core just gave this leader.
   void wait_for(Index index, Origin origin);
   enum class QueryKind { linearizable, stale };

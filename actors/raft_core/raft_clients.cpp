@@ -52,6 +52,7 @@ void RaftState::take_commands(Submit& m) {
   commands_since_write += m.commands.size();
   for (auto& command : m.commands) {
     if (goes_to_forwarder(command)) {
+      release_stale_reads(command.mode == CommandMode::write);  // none may see its connection's later write
       forwarder->add({m.port, command.client, command.slot, false, true}, std::move(command.payload),
                      command.mode, command.fast);
       continue;
@@ -194,12 +195,12 @@ void RaftState::stale_read_for(Origin origin, Bytes payload) {
   reading.add(token, Reading{now_ticks, std::move(origin), std::move(payload)});
 }
 
-void RaftState::release_stale_reads() {
+void RaftState::release_stale_reads(bool all) {
   constexpr std::uint64_t kMostTicks = 2;  // a leader that is idle tells of its last commit at its next tick
   std::vector<StateQuery> queries;
   for (; !stale_reads.empty(); stale_reads.pop_front()) {
     const auto& next = stale_reads.front();
-    if (core->handed_out() < next.at && core->leader() && now_ticks <= next.since_tick + kMostTicks)
+    if (!all && core->handed_out() < next.at && core->leader() && now_ticks <= next.since_tick + kMostTicks)
       break;
     if (auto* found = reading.find(next.token))
       queries.push_back(StateQuery{next.token, 0, std::move(found->payload)});

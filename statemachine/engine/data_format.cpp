@@ -126,7 +126,7 @@ void append_page_counts(const PageCounts& counts, std::string& payload) {
   payload.append(le, sizeof le);
 }
 PageCounts page_counts_of(std::string_view payload) {
-  KIWI_ASSERT(payload.size() >= PageCounts::kBytes, "decode_record() takes no shorter collection");
+  KIWI_ASSERT(payload.size() >= PageCounts::kBytes, "the caller has checked the size");
   return {get_le64(payload.data()), get_le64(payload.data() + 8)};
 }
 
@@ -176,7 +176,7 @@ bool decode_record(std::string_view value, Meta& meta, std::string_view& payload
     return false;
   payload = value.substr(at);
   meta.payload_bytes = payload.size();
-  return is_collection(meta) ? payload.size() >= PageCounts::kBytes : meta.version == 0;
+  return true;
 }
 
 std::string encode_state(const SystemState& state) {

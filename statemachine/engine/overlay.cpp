@@ -214,6 +214,8 @@ void Overlay::drop_pages(KeyspaceId keyspace, const Record& record) {
   const auto version = record.meta.version;
   if (version == 0)
     return;
+  if (record.payload.size() < data_format::PageCounts::kBytes)
+    throw_corruption("the record of a collection cannot be decoded");
   const auto pages = data_format::page_counts_of(record.payload.view());
   if (pages.in_use == 0)
     return;

@@ -58,18 +58,27 @@ class BatchLimits {
     }
   }
 
-  Reply take(Reply reply) {
+  /// Reads have a limit of their own: they must not cost a write its reply.
+  Reply take(Reply reply, const Decoded<ClientRequest>& request) {
     constexpr std::uint64_t kAlwaysKept = 4u << 10;
     const auto weight = weight_bytes(reply);
-    if (weight > kAlwaysKept && weight_ > 2 * kMaxReplyBytes)
+    if (weight <= kAlwaysKept)
+      return reply;
+    const auto* spec = find_command(request->command);
+    const bool is_read = spec != nullptr && spec->place == CommandPlace::read;
+    auto& taken = is_read ? of_reads_ : of_writes_;
+    if (taken > 2 * kMaxReplyBytes)
       return Reply::error(
-          "ERR the command took effect, but its reply was dropped: too many large replies at a time");
-    weight_ += weight;
+          is_read
+              ? "TRYAGAIN too many large replies at a time"
+              : "ERR the command took effect, but its reply was dropped: too many large replies at a time");
+    taken += weight;
     return reply;
   }
 
  private:
-  std::uint64_t weight_ = 0;
+  std::uint64_t of_reads_ = 0;
+  std::uint64_t of_writes_ = 0;
   std::size_t messages_ = 0;
   std::uint64_t message_bytes_ = 0;
 };
@@ -198,7 +207,7 @@ Result<ApplyResult> RedisMachine::apply(const std::vector<Entry>& entries) {
       impl_->foresee(requests);
       for (const auto& request : requests) {
         const auto& entry = entries[next++];
-        result.replies.push_back(limits.take(impl_->apply_entry(entry, request)));
+        result.replies.push_back(limits.take(impl_->apply_entry(entry, request), request));
         limits.bound(impl_->effects);
         impl_->destroy_some_old(request);
         if (entry.kind == EntryKind::digest) {

@@ -10,6 +10,8 @@ namespace kiwi {
 namespace {
 
 constexpr std::uint64_t kLookupSteps = 8;
+/// A walk also passes over removed keys. How many differs between replicas, so they cannot be counted.
+constexpr std::uint64_t kWalkSteps = kMaxSteps / 4096;
 constexpr std::uint64_t kOpenCollectionBytes = 512;
 constexpr std::size_t kMostArenaBytes = 64u << 10;
 
@@ -107,7 +109,7 @@ std::uint64_t Transaction::key_count() const { return rows_.state().databases[da
 
 void Transaction::walk(std::uint64_t from_hash, const Visitor& visit) {
   if (!terms_.is_query)
-    budget_.work(64 * kLookupSteps);
+    budget_.work(kWalkSteps);
   rows_.walk(database(), from_hash, [&](std::uint64_t hash, std::string_view key, const Meta& found) {
     if (!terms_.is_query)  // KEYS takes as long as it needs, and holds up one node only
       budget_.work(kLookupSteps + (key.size() + found.payload_bytes) / kBytesPerStep);
@@ -125,8 +127,9 @@ bool Transaction::alive(const Meta& found) {
 
 std::optional<Record> Transaction::find(std::string_view key, bool want_payload) {
   auto record = rows_.find(database(), key, want_payload);
-  budget_.work(kLookupSteps +
-               (key.size() + (record && want_payload ? record->payload.size() : 0)) / kBytesPerStep);
+  // RocksDB reads a row whole, even for its first bytes.
+  const auto bytes = record && (want_payload || !terms_.is_query) ? record->meta.payload_bytes : 0;
+  budget_.work(kLookupSteps + (key.size() + bytes) / kBytesPerStep);
   if (record && !alive(record->meta))
     record.reset();
   ++(record ? hits_ : misses_);

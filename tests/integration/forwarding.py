@@ -90,6 +90,16 @@ def reads_see_what_other_nodes_wrote(_options):
             expect(isinstance(connection.call("RAFT.DIGEST"), int), "RAFT.DIGEST on any node")
 
 
+def a_stale_read_does_not_see_its_connections_next_write(_options):
+    with Cluster(3, extra=FORWARD) as cluster, cluster.wait_leader().connect() as busy:
+        with cluster.followers()[0].connect(timeout=60) as connection:
+            connection.pipeline([("READONLY",), ("SET", "n", "0")])
+            for number in range(300):
+                busy.send("INCR", "other")
+                expect_equal(connection.pipeline([("GET", "n"), ("INCR", "n")]), [str(number).encode(), number + 1], "n")
+                busy.read_reply()
+
+
 def a_new_cluster_serves_its_first_command(_options):
     for extra in ([], FORWARD):
         with Cluster(1, extra=extra, start=False) as cluster:
@@ -114,7 +124,8 @@ def without_a_majority_nothing_is_called_refused_that_may_commit(_options):
 
 
 def main(options):
-    run_cases(options, [writes_are_executed_once, reads_see_what_other_nodes_wrote, a_new_cluster_serves_its_first_command,
+    run_cases(options, [writes_are_executed_once, reads_see_what_other_nodes_wrote,
+                        a_stale_read_does_not_see_its_connections_next_write, a_new_cluster_serves_its_first_command,
                         without_a_majority_nothing_is_called_refused_that_may_commit])
 
 

@@ -48,7 +48,7 @@ Reply getrange(Transaction& tx, const RedisCommand& command) {
   if (start < 0 && end < 0 && start > end)
     return Reply::bulk(Bytes());
   const auto range = string_range(start, end, value.size());
-  return tx.charged(Reply::bulk(value.read(range.first, range.count)));
+  return tx.bulk(value.read(range.first, range.count).view());
 }
 
 }  // namespace

@@ -235,12 +235,27 @@ TEST(CodecSpoilt, TruncatedRequestsAndResponsesAreErrors) {
     EXPECT_FALSE(decode_response(Bytes::copy_of(std::string_view(response).substr(0, n)))) << n;
 }
 
+TEST(CodecRequests, KeepTheirDatabaseAndSession) {
+  const SessionHeader session{NodeId(2), Index(30), 400, 399};
+  for (const ClientRequest& request : {ClientRequest{{{Bytes::copy_of("a")}}, 15},
+                                       {{{Bytes::copy_of("a")}}, 0, session},
+                                       {{{Bytes::copy_of("a")}}, 1, session}}) {
+    const auto encoded = encode_request(request);
+    EXPECT_EQ(decode_request(encoded).value(), request);
+    EXPECT_EQ(session_of(encoded), request.session);
+    for (std::size_t size = 0; size < encoded.size(); ++size)
+      EXPECT_FALSE(decode_request(encoded.window(encoded.view().substr(0, size))));
+  }
+}
+
 TEST(CodecSpoilt, ErrorsSayWhatIsWrong) {
   std::string spoilt = encode_entry(sample_entry());
   spoilt[30] ^= 1;
   EXPECT_EQ(decode_entry(Bytes(std::move(spoilt))).error().what, "wrong checksum");
-  EXPECT_EQ(decode_request(Bytes::copy_of(std::string_view("\x02\0\0\0\0", 5))).error().what,
-            "unknown format version 2");
+  EXPECT_EQ(decode_request(Bytes::copy_of(std::string_view("\x04\0\0\0\0", 5))).error().what,
+            "unknown format version 4");
+  EXPECT_EQ(decode_request(Bytes::copy_of(std::string_view("\x02\x10\0\0\0\0", 6))).error().what,
+            "no such database");
   EXPECT_EQ(decode_request(Bytes::copy_of(std::string_view("\x01\0\0\0\0", 5))).error().what, "no command");
   EXPECT_EQ(decode_request(Bytes()).error().what, "too short");
 }

@@ -126,6 +126,7 @@ TEST_F(Prompt, ADeadlineThatPassesIsLeft) {
 
 TEST_F(Prompt, ADeadlineOfTheDatabaseStaysWithTheOwner) {
   write("SET a 1 EX 100");
+  write("SET later 1 EX 200");
   write("SET b 1");
   ASSERT_TRUE(machine->flush().has_value());
   EXPECT_EQ(write_at_once("SET b 2"), "OK");

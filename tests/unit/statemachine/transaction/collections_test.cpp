@@ -117,6 +117,15 @@ TEST_F(Collections, AnEntryOverBudgetHasNoEffect) {
   EXPECT_EQ(read("DBSIZE"), "(integer) 5");
 }
 
+TEST_F(Collections, AnEntryPaysForWhatItMayHaveToRead) {
+  machine.write({"SET", "long", std::string(8u << 20, 'x')});
+  EXPECT_THAT(exec(std::vector<std::string>(5000, "EXISTS long")), HasSubstr("steps of work"));
+  EXPECT_THAT(exec(std::vector<std::string>(5000, "SCAN 281474976710655")), HasSubstr("steps of work"));
+  const auto part = machine.ask(machine.now_ms, {"GETRANGE", "long", "0", "0"}).reply.text;
+  EXPECT_NE(part.owner(), machine.ask(machine.now_ms, {"GET", "long"}).reply.text.owner())
+      << "it keeps the whole alive";
+}
+
 TEST_F(Collections, KeyScansMergeWhatIsNotWrittenBack) {
   write("MSET a 1 b 2 c 3");
   restart();
