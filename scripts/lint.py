@@ -1,9 +1,11 @@
 """Lints every file that is not in scripts/checks/lint_exempt.txt: clang-tidy for C++, flake8 for Python,
 shellcheck for shell, and mypy --strict for Python outside tests/.
 
-    lint.py [FILE...]     default: all files of the checkout
+    lint.py [--deep] [FILE...]     default: all files of the checkout
 
-Exit code 1 when a linter objects. clang-tidy takes up to a minute a file, so a pass is remembered in
+clang-tidy's static analyzer runs in its shallow mode, which inlines only small functions. --deep takes three times as long.
+
+Exit code 1 when a linter objects. clang-tidy takes seconds a file, so a pass is remembered in
 $XDG_CACHE_HOME/kiwi-lint under a hash of the preprocessed source, the configuration and clang-tidy's version.
 """
 import concurrent.futures
@@ -18,6 +20,9 @@ EXEMPT = "scripts/checks/lint_exempt.txt"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "kiwi-lint"
 # A unity build's compile_commands.json has no entries for single files. All libraries are on the default path.
 CXX_FLAGS = ["-x", "c++", "-std=c++20", "-w", "-I.", "-Iinclude", '-DKIWI_SOURCE_DIR=""', '-DKIWI_VERSION=""']
+
+DEEP = "--deep" in sys.argv
+ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "mode=deep" if DEEP else "mode=shallow"]
 
 
 def run(command: list[str]) -> "subprocess.CompletedProcess[bytes]":
@@ -34,11 +39,11 @@ def objections(command: list[str]) -> str:
 def clang_tidy(path: str) -> str:
     flags = CXX_FLAGS + (["-DKIWI_FAULT_BUILD"] if path.startswith(("lab/", "tests/unit/lab/", "node/fault/")) else [])
     inputs = [run(["clang-tidy", "--version"]).stdout, Path(".clang-tidy").read_bytes(), Path(path).read_bytes(),
-              run(["clang++", "-E", "-P", *flags, path]).stdout]
+              run(["clang++", "-E", "-P", *flags, path]).stdout, ANALYZER[-1].encode()]
     passed = CACHE / hashlib.sha256(b"\0".join(inputs)).hexdigest()
     if passed.exists():
         return ""
-    found = objections(["clang-tidy", "--quiet", path, "--", *flags])
+    found = objections(["clang-tidy", "--quiet", path, "--", *flags, *ANALYZER])
     if not found:
         CACHE.mkdir(parents=True, exist_ok=True)
         passed.touch()
@@ -52,7 +57,7 @@ def is_shell(path: str) -> bool:
 
 
 def main() -> int:
-    asked = [os.path.relpath(path, ROOT) for path in sys.argv[1:]]
+    asked = [os.path.relpath(path, ROOT) for path in sys.argv[1:] if path != "--deep"]
     os.chdir(ROOT)
     exempt = {line for line in Path(EXEMPT).read_text(encoding="utf-8").splitlines() if not line.startswith("#")}
     found = [f"{EXEMPT}: there is no {path}\n" for path in sorted(exempt) if not os.path.isfile(path)]
