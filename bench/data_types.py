@@ -23,6 +23,8 @@ OTHERS = [f"HSET hash {RANDOM} {VALUE}", f"HGET hash {RANDOM}", f"RPUSH list {VA
           f"ZADD zset {RANDOM} m{RANDOM}", f"ZRANK zset m{RANDOM}", f"XADD stream * field {VALUE}"]
 SCRIPT = "return redis.call('incr', KEYS[1])"
 BATCH = 1000
+# The pipelines that fill a collection hold many seconds of work.
+ONE_NODE = ["--cache", "256MiB", "--request-timeout-ms", "300000"]
 
 
 def benchmark(port: int, command: str, requests: int, keys: int = 100_000, clients: int = 50) -> tuple[float, float]:
@@ -82,7 +84,7 @@ def large(options: argparse.Namespace) -> None:
                 "hash": [f"HGET hash {RANDOM}", f"HSET hash {RANDOM} w"], "set": [f"SISMEMBER set {RANDOM}", "SRANDMEMBER set"],
                 "zset": [f"ZRANK zset {RANDOM}", f"ZRANGE zset {middle} {middle + 9}"]}
     print("| command | median, one connection, ms |\n|---|---:|")
-    with Cluster(1, extra=["--cache", "256MiB"]) as cluster:
+    with Cluster(1, extra=ONE_NODE) as cluster:
         node = cluster.nodes[0]
         for kind in options.types.split(","):
             begin = time.monotonic()
@@ -107,7 +109,7 @@ def queues(options: argparse.Namespace) -> None:
         return "XADD stream * f v\r\n" * 10 + f"XTRIM stream MAXLEN {backlog}\r\n"
     backlog, part = 100_000, options.operations // 10
     print("| queue | pushes and pops per second, in each fifth of the run |\n|---|---|")
-    with Cluster(1, extra=["--cache", "256MiB"]) as cluster:
+    with Cluster(1, extra=ONE_NODE) as cluster:
         for kind in ("list", "zset", "stream"):
             fill(cluster.nodes[0], kind, backlog)
             found = []
