@@ -85,6 +85,7 @@ kiwi_library(statemachine
     commands/hyperloglog/hyperloglog.cpp
     commands/dump/dump.cpp
     commands/dump/packed.cpp
+    commands/dump/payload.cpp
     commands/dump/rdb_io.cpp
     commands/dump/read_stream.cpp
     commands/dump/read_value.cpp

@@ -73,7 +73,7 @@ EXTRA = {
     "messages/salted_checksum.cpp": {"xxhash.h"},
     "storage/db/crc32c.cpp": {"isa-l/"},
     "statemachine/commands/geo/geohash.cpp": {"sleef.h"},
-    "statemachine/commands/dump/dump.cpp": {"isa-l/"},
+    "statemachine/commands/dump/payload.cpp": {"isa-l/"},
     "statemachine/commands/dump/rdb_io.cpp": {"liblzf/"},
     # The abort handler writes to file descriptor 2 itself.
     "messages/assert.cpp": {"posix"},

@@ -1,27 +1,17 @@
 // DUMP and RESTORE, with the payloads of Redis.
 //
-//   payload:  type | value (rdb_value.hpp) | le16 RDB version | le64 CRC-64/Jones of all before it
-
-#include <isa-l/crc64.h>
+//   content of the payload:  type | value (rdb_value.hpp)
 
 #include <limits>
 
 #include "statemachine/commands/common/arguments.hpp"
 #include "statemachine/commands/common/handler.hpp"
 #include "statemachine/commands/common/text.hpp"
+#include "statemachine/commands/dump/payload.hpp"
 #include "statemachine/commands/dump/rdb_value.hpp"
 
 namespace kiwi {
 namespace {
-
-constexpr std::size_t kVersionBytes = 2;
-constexpr std::size_t kChecksumBytes = 8;
-
-/// ISA-L inverts the first and the last value, and Redis does not.
-std::uint64_t payload_checksum(std::string_view bytes) {
-  return ~crc64_jones_refl(~std::uint64_t{0}, reinterpret_cast<const unsigned char*>(bytes.data()),
-                           bytes.size());
-}
 
 Reply dump(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
@@ -30,9 +20,7 @@ Reply dump(Transaction& tx, const RedisCommand& command) {
     return Reply::nil();
   rdb::Writer out(tx.budget());
   rdb::write_value(tx, key, meta->type, out);
-  out.little_endian(rdb::kWrittenVersion, kVersionBytes);
-  out.little_endian(payload_checksum(out.bytes()), kChecksumBytes);
-  return Reply::bulk(out.finish());
+  return Reply::bulk(rdb::finish_payload(out));
 }
 
 struct RestoreOptions {
@@ -65,19 +53,6 @@ RestoreOptions parse_restore_options(const RedisCommand& command) {
   return options;
 }
 
-/// The type and the value.
-std::string_view checked_content(std::string_view payload) {
-  if (payload.size() >= kVersionBytes + kChecksumBytes) {
-    rdb::ByteReader in(payload);
-    const auto content = in.take(payload.size() - kVersionBytes - kChecksumBytes);
-    const auto version = in.little_endian(kVersionBytes);
-    const auto checksum = payload_checksum(payload.substr(0, in.position()));
-    if (version <= rdb::kNewestVersion && in.little_endian(kChecksumBytes) == checksum)
-      return content;
-  }
-  fail("ERR DUMP payload version or checksum are wrong");
-}
-
 Reply restore(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
   const auto options = parse_restore_options(command);
@@ -86,7 +61,7 @@ Reply restore(Transaction& tx, const RedisCommand& command) {
   const auto ttl = to_integer(command.args[2].view());
   if (ttl < 0)
     fail("ERR Invalid TTL value, must be >= 0");
-  rdb::Reader in(checked_content(command.args[3].view()), tx.budget());
+  rdb::Reader in(rdb::checked_content(command.args[3].view()), tx.budget());
   const auto expire_at_ms =
       static_cast<std::uint64_t>(ttl) + (ttl == 0 || options.absolute_ttl ? 0 : tx.now_ms());
   if (expire_at_ms > std::uint64_t{std::numeric_limits<std::int64_t>::max()})
