@@ -96,7 +96,7 @@ Reply get_keys(const RedisCommand& command, bool with_flags) {
   if (!arity_fits(*spec, inner.args.size()))
     return Reply::error("ERR Invalid number of arguments specified for command");
   const auto positions = key_positions(*spec, inner);
-  if (positions.empty())
+  if (positions.empty() && (spec->flags & kFlagNoMandatoryKeys) == 0)
     return Reply::error("ERR Invalid arguments specified for command");
   std::vector<Reply> out;
   for (const auto position : positions) {

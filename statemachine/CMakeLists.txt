@@ -26,6 +26,21 @@ kiwi_library(statemachine
     types/stream.cpp
     types/stream_group.cpp
     types/string_value.cpp
+    scripting/arena.cpp
+    scripting/cmsgpack.cpp
+    scripting/environment.cpp
+    scripting/hooks_core.cpp
+    scripting/hooks_libc.cpp
+    scripting/hooks_tables.cpp
+    scripting/matcher.cpp
+    scripting/names.cpp
+    scripting/patterns.cpp
+    scripting/program.cpp
+    scripting/redis_library.cpp
+    scripting/replies.cpp
+    scripting/sandbox.cpp
+    scripting/standard_libraries.cpp
+    scripting/struct.cpp
     commands/command_arguments.cpp
     commands/command_docs.cpp
     commands/command_table.cpp
@@ -99,6 +114,9 @@ kiwi_library(statemachine
     commands/keys/object.cpp
     commands/keys/scan.cpp
     commands/keys/sort.cpp
+    commands/scripting/functions.cpp
+    commands/scripting/invoke.cpp
+    commands/scripting/scripts.cpp
   FAULT_SOURCES
     engine/overlay_undo.cpp
     redis/checkpoint.cpp
@@ -113,7 +131,12 @@ kiwi_library(statemachine
     redis/redis_machine_prompt.cpp
     redis/redis_machine_snapshots.cpp
     redis/redis_machine_write.cpp
-  LINK kiwi::messages kiwi::storage RocksDB::rocksdb-shared ISAL::isal LZF::lzf SLEEF::sleef)
+  LINK kiwi::messages kiwi::storage RocksDB::rocksdb-shared ISAL::isal LZF::lzf SLEEF::sleef OpenSSL::Crypto)
+# Lua's behaviour is part of the format, so it lies in the library itself.
+include(KiwiLua)
+kiwi_lua_object(lua_object)
+target_sources(kiwi_statemachine PRIVATE ${lua_object})
+target_sources(kiwi_statemachine_fault PRIVATE ${lua_object})
 # Replicas must round alike, whatever processor each was built for.
 set_source_files_properties(commands/geo/geohash.cpp PROPERTIES COMPILE_OPTIONS -ffp-contract=off)
 # One batch of a unity build for each folder: a new file does not move the others into other batches.

@@ -59,9 +59,9 @@ LIBRARIES = {
 # A subfolder includes only itself, those before it in its list, and the files at the top of its part.
 LAYERS = {
     "storage": ["fs", "snapshot", "db", "log", "testing"],
-    "statemachine": ["engine", "transaction", "types", "commands", "redis", "backup"],
+    "statemachine": ["engine", "transaction", "types", "scripting", "commands", "redis", "backup"],
     "statemachine/commands": ["common", "strings", "bitmaps", "hyperloglog", "hashes", "lists", "sets", "sorted_sets", "geo",
-                              "streams", "dump", "keys"],
+                              "streams", "dump", "keys", "scripting"],
     "actors": ["runtime", "net", "log_store", "state_machine", "snapshot_builder", "peers", "clients", "raft_core",
                "lifecycle"],
 }
@@ -71,6 +71,9 @@ EXTRA = {
     "messages/codec_archives.hpp": {"cereal/"},
     "messages/content_hash.cpp": {"xxhash.h"},
     "messages/salted_checksum.cpp": {"xxhash.h"},
+    "statemachine/scripting/hooks_libc.cpp": {"sleef.h"},
+    "statemachine/scripting/names.cpp": {"openssl/"},
+    "statemachine/scripting/sandbox.hpp": {"lua5.1/"},
     "storage/db/crc32c.cpp": {"isa-l/"},
     "statemachine/commands/geo/geohash.cpp": {"sleef.h"},
     "statemachine/commands/dump/payload.cpp": {"isa-l/"},

@@ -69,6 +69,9 @@ class Transaction {
   /// an error below its level.
   std::uint16_t feature_level() const { return terms_.feature_level; }
   bool is_query() const { return terms_.is_query; }
+  /// The running command was called by a script.
+  bool in_script() const { return in_script_; }
+  void set_in_script(bool inside) { in_script_ = inside; }
   /// Uniform below `bound`; of all 64 bits for 0.
   std::uint64_t random(std::uint64_t bound = 0);
   Budget& budget() { return budget_; }
@@ -161,6 +164,7 @@ class Transaction {
   Overlay& rows_;
   Budget& budget_;
   Terms terms_;
+  bool in_script_ = false;
   std::map<Name, std::unique_ptr<Collection>> open_;
   std::vector<Replacement> replacements_;
   std::vector<std::unique_ptr<Collection>> closed_;

@@ -47,6 +47,7 @@ TESTS = [
     Test("dump_restore", 300),
     Test("key_sizes", 120),
     Test("readonly", 60),
+    Test("scripts", 600),
     Test("deadlines", 120),
     Test("redirect", 180, in_quick=False),
     Test("redirect_ioredis", 300, in_quick=False),

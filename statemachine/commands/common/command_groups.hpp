@@ -45,5 +45,9 @@ std::span<const CommandSpec> dump_commands();
 std::span<const CommandSpec> sort_commands();
 std::span<const CommandSpec> memory_commands();
 std::span<const CommandSpec> memory_subcommands();
+std::span<const CommandSpec> script_commands();
+std::span<const CommandSpec> script_subcommands();
+std::span<const CommandSpec> function_commands();
+std::span<const CommandSpec> function_subcommands();
 
 }  // namespace kiwi

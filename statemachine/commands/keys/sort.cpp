@@ -218,7 +218,8 @@ class SortItems {
 
 std::vector<Reply> sorted_values(Transaction& tx, std::string_view key, SortOptions options) {
   const SortSource source(tx, key);
-  if (!options.sorts && source.is_set() && options.destination) {  // a set has no order worth storing
+  // A set has no order worth storing, or worth giving to a script.
+  if (!options.sorts && source.is_set() && (options.destination || tx.in_script())) {
     options.sorts = options.alpha = true;
     options.by.reset();
   } else if (!options.sorts && source.is_intset()) {  // as SMEMBERS lists it

@@ -1,0 +1,148 @@
+#include "statemachine/commands/scripting/invoke.hpp"
+
+#include "messages/limits.hpp"
+#include "messages/resp_inline.hpp"
+#include "statemachine/commands/command_table.hpp"
+#include "statemachine/commands/common/arguments.hpp"
+#include "statemachine/commands/common/text.hpp"
+#include "statemachine/commands/dispatch.hpp"
+
+namespace kiwi {
+namespace {
+
+constexpr std::size_t kFirstScriptKey = 3;
+
+/// What a script selects lasts as long as this.
+class ScriptScope {
+ public:
+  explicit ScriptScope(Transaction& tx) : selection_(tx, tx.database()) { tx.set_in_script(true); }
+  ScriptScope(const ScriptScope&) = delete;
+  ScriptScope& operator=(const ScriptScope&) = delete;
+  ~ScriptScope() { selection_->set_in_script(false); }
+
+ private:
+  InDatabase selection_;
+};
+
+const CommandSpec* find_for_script(const Transaction& tx, const RedisCommand& command) {
+  const auto* spec = find_command_name(command.args[0].view());
+  if (spec == nullptr || spec->level > tx.feature_level())
+    return nullptr;
+  return spec->has_subcommands ? find_command(command) : spec;
+}
+
+/// Handlers rely on the limits that a connection sets.
+bool fits_a_request(const RedisCommand& command) {
+  std::uint64_t bytes = 0;
+  for (const auto& argument : command.args) {
+    bytes += argument.size();
+    if (argument.size() > kMaxBulkBytes)
+      return false;
+  }
+  return bytes <= kMaxRequestBytes;
+}
+
+/// Of XREAD and XREADGROUP.
+bool has_block_option(const RedisCommand& command) {
+  for (Arguments args(command, 1); !args.done() && !args.take("streams");) {
+    if (args.take("block", 1))
+      return true;
+    if (args.take("group", 2))
+      args.next();
+    args.next();
+  }
+  return false;
+}
+
+Reply not_for_scripts() { return Reply::error("ERR This Redis command is not allowed from script"); }
+
+/// The others of a connection or a node would differ between replicas.
+Reply answer_as_connection(Transaction& tx, const CommandSpec& spec, const RedisCommand& command) {
+  const auto& args = command.args;
+  if (spec.name == "ping" && args.size() != 2)
+    return args.size() == 1 ? Reply::simple("PONG") : errors::wrong_arity("ping");
+  if (spec.name == "ping" || spec.name == "echo")
+    return Reply::bulk(args[1]);
+  if (spec.name != "select")
+    return not_for_scripts();
+  return tx.run(
+      [](Transaction& inner, const RedisCommand& select) {
+        inner.select(to_database(select.args[1].view()));
+        return Reply::ok();
+      },
+      command);
+}
+
+Reply execute_for_script(Transaction& tx, const RedisCommand& command, bool read_only) {
+  const auto* spec = find_for_script(tx, command);
+  if (spec == nullptr)
+    return Reply::error("ERR Unknown Redis command called from script");
+  if (!arity_fits(*spec, command.args.size()))
+    return Reply::error("ERR Wrong number of args calling Redis command from script");
+  if ((spec->flags & kFlagNoscript) != 0)
+    return not_for_scripts();
+  if (read_only && spec->place == CommandPlace::write)
+    return Reply::error("ERR Write commands are not allowed from read-only scripts.");
+  if (!fits_a_request(command))
+    return Reply::error("ERR the command of the script is larger than a request may be");
+  if ((spec->name == "xread" || spec->name == "xreadgroup") && has_block_option(command))
+    return Reply::error("ERR " + command.args[0].str() +
+                        " command is not allowed with BLOCK option from scripts");
+  return is_for_machine(*spec) ? execute(tx, command) : answer_as_connection(tx, *spec, command);
+}
+
+}  // namespace
+
+Shebang parse_shebang(Budget& budget, std::string_view text, std::string_view unended,
+                      std::string_view misquoted) {
+  const auto line = text.substr(0, text.find('\n'));
+  if (line.size() == text.size() || line.find('\0') != std::string_view::npos)
+    fail(std::string(unended));
+  budget.work(line.size());
+  budget.expect_bytes(kReplyValueBytes, line.size());
+  const auto words = split_inline(line);
+  if (!words || words->empty())
+    fail(std::string(misquoted));
+  Shebang shebang{{}, text.substr(line.size())};
+  for (const auto& word : *words) shebang.words.push_back(word.str());
+  return shebang;
+}
+
+std::size_t script_key_count(const RedisCommand& command, std::string_view not_an_integer) {
+  const auto count = to_integer(command.args[2].view(), not_an_integer);
+  if (count < 0)
+    fail("ERR Number of keys can't be negative");
+  if (static_cast<std::uint64_t>(count) > command.args.size() - kFirstScriptKey)
+    fail("ERR Number of keys can't be greater than number of args");
+  return static_cast<std::size_t>(count);
+}
+
+bool has_flush_mode_or_none(const RedisCommand& command) {
+  Arguments args(command, 2);
+  return args.done() || ((args.take("sync") || args.take("async")) && args.done());
+}
+
+/// It runs between entries, so no script ever does.
+Reply kill_nothing(Transaction& /*tx*/, const RedisCommand& /*command*/) {
+  return Reply::error("NOTBUSY No scripts in execution right now.");
+}
+
+Reply invoke_program(Transaction& tx, Program& program, const RedisCommand& command,
+                     const Invocation& invocation) {
+  const bool no_writes = (invocation.flags.value_or(0) & kScriptNoWrites) != 0;
+  if (invocation.by_read_only_command && invocation.flags && !no_writes)
+    fail("ERR Can not execute a script with write flag using *_ro command.");
+  const bool read_only = invocation.by_read_only_command || no_writes;
+  const auto given = std::span(command.args).subspan(kFirstScriptKey);
+  const ScriptScope scope(tx);
+  return program.run(
+      {.name = invocation.name,
+       .keys = given.first(invocation.key_count),
+       .arguments = given.subspan(invocation.key_count),
+       .execute = [&tx,
+                   read_only](const RedisCommand& inner) { return execute_for_script(tx, inner, read_only); },
+       .is_known = [&tx](const RedisCommand& inner) { return find_for_script(tx, inner) != nullptr; }},
+      invocation.function);
+}
+
+}  // namespace kiwi

@@ -1,0 +1,128 @@
+#include "statemachine/scripting/arena.hpp"
+
+#include <sys/mman.h>
+
+#include <algorithm>
+#include <cstring>
+#include <new>
+
+namespace kiwi::lua {
+namespace {
+
+constexpr std::uintptr_t kArenaAlignment = 1ull << 32;
+constexpr std::size_t kArenaBytes = kMaxHeldBytes;
+constexpr std::size_t kResidentBytes = 4u << 20;
+
+/// Asks for one aligned place after another. To map 4 GiB more and cut would fail under a limit on addresses.
+char* map_aligned() {
+  constexpr int kAttempts = 1024;
+  std::uintptr_t wish = 0;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): the address is what is asked for
+    void* const place = mmap(reinterpret_cast<void*>(wish), kArenaBytes, PROT_READ | PROT_WRITE,
+                             MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    if (place == MAP_FAILED)
+      break;
+    const auto address = reinterpret_cast<std::uintptr_t>(place);
+    if (address % kArenaAlignment == 0)
+      return static_cast<char*>(place);
+    munmap(place, kArenaBytes);
+    wish = (wish == 0 ? address - address % kArenaAlignment : wish) - kArenaAlignment;
+  }
+  throw std::bad_alloc();
+}
+
+}  // namespace
+
+Arena::Arena() : base_(map_aligned()) { new (base_) Header{.size = sizeof(Header)}; }
+
+Arena::~Arena() { munmap(base_, kArenaBytes); }
+
+void* Arena::resize(void* block, std::size_t old_bytes, std::size_t new_bytes, Budget& budget) {
+  if (new_bytes > kArenaBytes)
+    throw OverBudget(true);
+  const auto rounded = [](std::size_t bytes) { return (bytes + kUnit - 1) / kUnit * kUnit; };
+  if (rounded(old_bytes) == rounded(new_bytes))
+    return block;
+  char* const moved = new_bytes == 0 ? nullptr : base_ + take(rounded(new_bytes), budget);
+  if (block == nullptr)
+    return moved;
+  if (moved != nullptr)
+    std::memcpy(moved, block, std::min(old_bytes, new_bytes));
+  if (!is_sealed(block))
+    give_back(static_cast<std::uint32_t>(static_cast<char*>(block) - base_),
+              static_cast<std::uint32_t>(rounded(old_bytes)));
+  return moved;
+}
+
+std::uint32_t Arena::take(std::size_t bytes, Budget& budget) {
+  if (bytes <= kMostSmallBytes) {
+    auto& first = header().free_blocks[bytes / kUnit];
+    if (const auto offset = first; offset != 0) {
+      std::memcpy(&first, base_ + offset, sizeof first);
+      return offset;
+    }
+  }
+  const auto wanted = static_cast<std::uint32_t>(bytes);
+  if (const auto fit = gaps_by_size_.lower_bound({wanted, 0}); fit != gaps_by_size_.end()) {
+    const auto [found, offset] = *fit;
+    remove_gap(offset, found);
+    if (found > wanted)
+      add_gap(offset + wanted, found - wanted);
+    return offset;
+  }
+  if (bytes > kArenaBytes - size())
+    throw OverBudget(true);
+  budget.hold(bytes);
+  return std::exchange(header().size, header().size + wanted);
+}
+
+void Arena::give_back(std::uint32_t offset, std::uint32_t bytes) {
+  if (bytes <= kMostSmallBytes) {
+    auto& first = header().free_blocks[bytes / kUnit];
+    std::memcpy(base_ + offset, &first, sizeof first);
+    first = offset;
+    return;
+  }
+  if (const auto after = gaps_.find(offset + bytes); after != gaps_.end()) {
+    bytes += after->second;
+    remove_gap(after->first, after->second);
+  }
+  if (const auto later = gaps_.lower_bound(offset); later != gaps_.begin()) {
+    if (const auto [begin, length] = *std::prev(later); begin + length == offset) {
+      remove_gap(begin, length);
+      return add_gap(begin, length + bytes);
+    }
+  }
+  add_gap(offset, bytes);
+}
+
+void Arena::add_gap(std::uint32_t offset, std::uint32_t bytes) {
+  gaps_.emplace(offset, bytes);
+  gaps_by_size_.emplace(bytes, offset);
+}
+
+void Arena::remove_gap(std::uint32_t offset, std::uint32_t bytes) {
+  gaps_.erase(offset);
+  gaps_by_size_.erase({bytes, offset});
+}
+
+void Arena::seal() {
+  header().sealed = header().size;
+  header().free_blocks = {};
+  gaps_.clear();
+  gaps_by_size_.clear();
+}
+
+void Arena::restore(const Image& image) {
+  std::copy(image.begin(), image.end(), base_);
+  gaps_.clear();
+  gaps_by_size_.clear();
+}
+
+void Arena::trim() {
+  if (size() > kResidentBytes)
+    madvise(base_ + kResidentBytes, size() - kResidentBytes, MADV_DONTNEED);
+}
+
+}  // namespace kiwi::lua

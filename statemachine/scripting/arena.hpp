@@ -1,0 +1,66 @@
+#pragma once
+
+// The memory of one Lua interpreter. It begins at a multiple of 4 GiB and places blocks by the order of the
+// calls alone. Lua hashes the low 32 bits of an address, so its tables have the same order in every arena.
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "statemachine/transaction/budget.hpp"
+
+namespace kiwi::lua {
+
+class Arena {
+ public:
+  /// All that an arena holds. It is full of addresses, and fits only the arena that made it.
+  using Image = std::string;
+
+  /// Throws std::bad_alloc.
+  Arena();
+  Arena(const Arena&) = delete;
+  Arena& operator=(const Arena&) = delete;
+  ~Arena();
+
+  /// As lua_Alloc, but it throws OverBudget. `budget` holds the bytes by which size() grows.
+  void* resize(void* block, std::size_t old_bytes, std::size_t new_bytes, Budget& budget);
+  /// Up to the end of the last block that ever was, free ones included.
+  std::size_t size() const { return header().size; }
+
+  /// The blocks that exist now are sealed, and their memory is never used for others.
+  void seal();
+  bool is_sealed(const void* block) const { return block < base_ + header().sealed; }
+
+  Image image() const { return {base_, size()}; }
+  void restore(const Image& image);
+  /// Gives the system back what a large script has touched. Only restore() may follow.
+  void trim();
+
+ private:
+  static constexpr std::size_t kUnit = 16;
+  static constexpr std::size_t kMostSmallBytes = 1024;
+  /// At the start of the arena, so that images have it. All are offsets.
+  struct alignas(kUnit) Header {
+    std::uint32_t size = 0;
+    std::uint32_t sealed = 0;
+    /// The first free block of each small size; it begins with the offset of the next.
+    std::array<std::uint32_t, kMostSmallBytes / kUnit + 1> free_blocks = {};
+  };
+
+  Header& header() const { return *reinterpret_cast<Header*>(base_); }
+  std::uint32_t take(std::size_t bytes, Budget& budget);
+  void give_back(std::uint32_t offset, std::uint32_t bytes);
+  void add_gap(std::uint32_t offset, std::uint32_t bytes);
+  void remove_gap(std::uint32_t offset, std::uint32_t bytes);
+
+  char* base_;
+  /// What large blocks have left, joined with its neighbours. An image forgets it.
+  std::map<std::uint32_t, std::uint32_t> gaps_;
+  std::set<std::pair<std::uint32_t, std::uint32_t>> gaps_by_size_;
+};
+
+}  // namespace kiwi::lua

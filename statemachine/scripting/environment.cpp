@@ -1,0 +1,178 @@
+#include "statemachine/scripting/environment.hpp"
+
+#include <stdexcept>
+
+#include "statemachine/scripting/libraries.hpp"
+#include "statemachine/scripting/replies.hpp"
+
+namespace kiwi::lua {
+namespace {
+
+/// An instruction costs one step.
+constexpr int kInstructionsPerCharge = 128;
+/// In the registry: the global table of libraries. It is empty and passes every name on, while the library
+/// loads to a table that has only `redis`, and then to the global table of scripts.
+constexpr const char* kLibraryGlobals = "library globals";
+
+/// Outside of this, an error of Lua would end the process.
+template <class Work>
+void protect(lua_State* state, Work work) {
+  const auto enter = [](lua_State* inner) {
+    auto& function = *static_cast<Work*>(lua_touserdata(inner, 1));
+    lua_pop(inner, 1);
+    function();
+    return 0;
+  };
+  if (lua_cpcall(state, enter, &work) != 0)
+    throw std::logic_error(lua_type(state, -1) == LUA_TSTRING ? lua_tostring(state, -1) : "an error of Lua");
+}
+
+int unknown_global(lua_State* state) {
+  raise(state, "Script attempted to access nonexistent global variable '" +
+                   std::string(c_string(text_at(state, 2))) + "'");
+}
+
+/// Pops the value, and makes it the __index of the table below it.
+void set_fallback(lua_State* state) {
+  lua_createtable(state, 0, 1);
+  lua_insert(state, -2);
+  lua_setfield(state, -2, "__index");
+  lua_setmetatable(state, -2);
+}
+
+void forbid_unknown_names(lua_State* state) {
+  lua_pushcfunction(state, unknown_global);
+  set_fallback(state);
+}
+
+void make_library_globals(lua_State* state) {
+  lua_newtable(state);
+  lua_newtable(state);
+  push_library_api(state);
+  forbid_unknown_names(state);
+  lua_setfield(state, -2, "redis");
+  forbid_unknown_names(state);
+  set_fallback(state);
+  lua_setfield(state, LUA_REGISTRYINDEX, kLibraryGlobals);
+}
+
+/// For the error value at the top, which stays.
+std::string error_text(lua_State* state) {
+  if (lua_istable(state, -1)) {
+    push_field(state, "err");
+    auto text = lua_isstring(state, -1) != 0 ? one_line(text_at(state, -1)) : "ERR unknown error";
+    lua_pop(state, 1);
+    return text;
+  }
+  if (lua_isboolean(state, -1))
+    return lua_toboolean(state, -1) != 0 ? "ERR true" : "ERR false";
+  return "ERR " + (lua_isstring(state, -1) != 0 ? one_line(text_at(state, -1)) : luaL_typename(state, -1));
+}
+
+/// The message handler: it runs where the error was raised.
+int note_error_place(lua_State* state) {
+  lua_Debug frame;
+  const auto has_frame = [&](int level) {
+    return lua_getstack(state, level, &frame) != 0 && lua_getinfo(state, "Sl", &frame) != 0;
+  };
+  const auto is_c = [&] { return std::string_view(frame.what) == "C"; };
+  if (has_frame(1) && (!is_c() || (has_frame(2) && !is_c())))
+    sandbox().error_place = one_line(frame.source) + ":" + std::to_string(frame.currentline);
+  return 1;
+}
+
+void load_script(lua_State* state, std::string_view code) {
+  if (compile(state, code, "@user_script") != 0)
+    throw CommandError("ERR Error compiling script (new function): " + one_line(text_at(state, -1)));
+  lua_rawseti(state, -2, 1);
+}
+
+void load_library(lua_State* state, std::string_view code) {
+  lua_getfield(state, LUA_REGISTRYINDEX, kLibraryGlobals);
+  lua_getmetatable(state, -1);
+  lua_pushvalue(state, LUA_GLOBALSINDEX);
+  lua_pushvalue(state, -3);
+  lua_replace(state, LUA_GLOBALSINDEX);
+  if (compile(state, code, "@user_function") != 0)
+    throw CommandError("ERR Error compiling function: " + one_line(text_at(state, -1)));
+  if (lua_pcall(state, 0, 0, 0) != 0)
+    throw CommandError("ERR Error registering functions: " + error_text(state));
+  const Unlocked unlocked;
+  lua_setfield(state, -2, "__index");
+}
+
+void push_strings(lua_State* state, std::span<const Bytes> strings) {
+  lua_createtable(state, static_cast<int>(strings.size()), 0);
+  int index = 0;
+  for (const auto& string : strings) {
+    push(state, string.view());
+    lua_rawseti(state, -2, ++index);
+  }
+}
+
+}  // namespace
+
+lua_State* make_interpreter() {
+  auto* const state = lua_newstate(allocate, nullptr);
+  protect(state, [&] {
+    open_standard_libraries(state);
+    open_patterns(state);
+    open_cmsgpack(state);
+    open_struct(state);
+    push_script_api(state);
+    lua_setglobal(state, "redis");
+    make_library_globals(state);
+    lua_pushvalue(state, LUA_GLOBALSINDEX);
+    forbid_unknown_names(state);
+  });
+  lua_sethook(
+      state, [](lua_State*, lua_Debug*) { charge(kInstructionsPerCharge); }, LUA_MASKCOUNT,
+      kInstructionsPerCharge);
+  sandbox().arena.seal();
+  return state;
+}
+
+void load_program(lua_State* state, Program::Kind kind, std::string_view code) {
+  protect(state, [&] {
+    lua_newtable(state);
+    {
+      const Unlocked unlocked;
+      lua_pushvalue(state, -1);
+      lua_setfield(state, LUA_REGISTRYINDEX, kEntryPoints);
+    }
+    if (kind == Program::Kind::script)
+      load_script(state, code);
+    else
+      load_library(state, code);
+    // Or every run would go on with a collection that is half done.
+    lua_gc(state, LUA_GCCOLLECT, 0);
+  });
+}
+
+Reply run_program(lua_State* state, Program::Kind kind, std::size_t function) {
+  auto& box = sandbox();
+  Reply reply;
+  protect(state, [&] {
+    lua_pushcfunction(state, note_error_place);
+    lua_getfield(state, LUA_REGISTRYINDEX, kEntryPoints);
+    lua_rawgeti(state, -1, static_cast<int>(function + 1));
+    push_strings(state, box.call->keys);
+    push_strings(state, box.call->arguments);
+    if (kind == Program::Kind::script) {
+      const Unlocked unlocked;
+      lua_setglobal(state, "ARGV");
+      lua_setglobal(state, "KEYS");
+    }
+    if (lua_pcall(state, kind == Program::Kind::script ? 0 : 2, 1, 1) == 0) {
+      reply = pop_reply(state);
+      return;
+    }
+    auto text = error_text(state);
+    if (!box.error_place.empty())
+      text += " script: " + std::string(box.call->name) + ", on " + box.error_place + ".";
+    reply = box.tx->charged(Reply::error(std::move(text)));
+  });
+  return reply;
+}
+
+}  // namespace kiwi::lua

@@ -1,0 +1,161 @@
+#include "statemachine/scripting/program.hpp"
+
+#include <array>
+#include <mutex>
+#include <unordered_map>
+
+#include "statemachine/scripting/environment.hpp"
+
+namespace kiwi {
+namespace {
+
+/// Of one interpreter's images. Beyond it they are all dropped.
+constexpr std::uint64_t kMostCachedBytes = 64u << 20;
+/// For the body of a library, which every call of its functions pays for.
+constexpr std::uint64_t kMostLoadSteps = kMaxSteps / 8;
+
+}  // namespace
+
+struct Program::Compiled {
+  lua::Arena::Image image;
+  std::vector<LibraryFunction> functions;
+  std::uint64_t code_bytes = 0;
+  std::uint64_t steps = 0;  // that it took to make
+};
+
+/// Serves one Program at a time, on any thread and for any replica.
+class Program::Interpreter {
+ public:
+  Interpreter() {
+    Budget budget;
+    const lua::Sandbox box(arena_, budget);
+    state_ = lua::make_interpreter();
+    empty_ = arena_.image();
+  }
+
+  static Interpreter* take() {
+    auto& idle = pool();
+    const std::lock_guard lock(idle.mutex);
+    if (idle.interpreters.empty())
+      return new Interpreter;
+    auto* const taken = idle.interpreters.back().release();
+    idle.interpreters.pop_back();
+    return taken;
+  }
+
+  static void give_back(std::unique_ptr<Interpreter> interpreter) {
+    interpreter->arena_.trim();
+    const std::lock_guard lock(pool().mutex);
+    pool().interpreters.push_back(std::move(interpreter));
+  }
+
+  /// Valid until the next call.
+  const Compiled& find_or_compile(Budget& budget, Kind kind, std::string_view code) {
+    auto& known = cache_[static_cast<std::size_t>(kind)];
+    auto found = known.find(code);
+    if (found == known.end()) {
+      auto compiled = compile(budget, kind, code);
+      const auto bytes = code.size() + compiled.image.size() + text_bytes(compiled.functions);
+      if ((cached_bytes_ += bytes) > kMostCachedBytes) {
+        for (auto& each : cache_) each.clear();
+        cached_bytes_ = bytes;
+      }
+      found = known.emplace(code, std::move(compiled)).first;
+    }
+    budget.work(found->second.steps);
+    return found->second;
+  }
+
+  Reply run(Transaction& tx, Kind kind, const Compiled& compiled, const ScriptCall& call,
+            std::size_t function) {
+    tx.budget().work_on_bytes(compiled.image.size());
+    tx.budget().hold(compiled.image.size());
+    restore(compiled.image);
+    lua::Sandbox box(arena_, tx.budget());
+    box.code_bytes = compiled.code_bytes;
+    box.tx = &tx;
+    box.call = &call;
+    auto reply = lua::run_program(state_, kind, function);
+    tx.budget().release(arena_.size());
+    return reply;
+  }
+
+ private:
+  struct TextHash : std::hash<std::string_view> {
+    using is_transparent = void;
+  };
+  struct Pool {
+    std::mutex mutex;
+    std::vector<std::unique_ptr<Interpreter>> interpreters;
+  };
+  static Pool& pool() {
+    static Pool instance;
+    return instance;
+  }
+
+  static std::uint64_t text_bytes(const std::vector<LibraryFunction>& functions) {
+    std::uint64_t bytes = 0;
+    for (const auto& function : functions)
+      bytes +=
+          sizeof function + function.name.size() + (function.description ? function.description->size() : 0);
+    return bytes;
+  }
+
+  void restore(const lua::Arena::Image& image) {
+    arena_.trim();
+    arena_.restore(image);
+  }
+
+  /// Works on a budget of its own, so that the result does not depend on what is left of `payer`, which is
+  /// charged here only for a failure. Failures are not cached.
+  Compiled compile(Budget& payer, Kind kind, std::string_view code) {
+    const auto most_steps = kind == Kind::library ? kMostLoadSteps : kMaxSteps;
+    Budget budget(most_steps);
+    Compiled compiled;
+    restore(empty_);
+    lua::Sandbox box(arena_, budget);
+    box.registered = &compiled.functions;
+    try {
+      lua::load_program(state_, kind, code);
+    } catch (const CommandError&) {
+      payer.work(most_steps - budget.steps_left());
+      throw;
+    } catch (const OverBudget& over) {
+      if (kind == Kind::script || over.memory)
+        throw;
+      payer.work(most_steps);
+      throw CommandError("ERR Error registering functions: ERR FUNCTION LOAD timeout");
+    }
+    compiled.image = arena_.image();
+    compiled.code_bytes = box.code_bytes;
+    compiled.steps = most_steps - budget.steps_left();
+    return compiled;
+  }
+
+  lua::Arena arena_;
+  lua_State* state_ = nullptr;
+  lua::Arena::Image empty_;
+  /// For each Kind, by the code itself: two scripts may have one SHA-1.
+  std::array<std::unordered_map<std::string, Compiled, TextHash, std::equal_to<>>, 2> cache_;
+  std::uint64_t cached_bytes_ = 0;
+};
+
+void Program::GiveBack::operator()(Interpreter* interpreter) const {
+  Interpreter::give_back(std::unique_ptr<Interpreter>(interpreter));
+}
+
+Program::Program(Transaction& tx, Kind kind, std::string_view code)
+    : tx_(tx),
+      kind_(kind),
+      interpreter_(Interpreter::take()),
+      compiled_(interpreter_->find_or_compile(tx.budget(), kind, code)) {}
+
+Program::~Program() = default;
+
+const std::vector<LibraryFunction>& Program::functions() const { return compiled_.functions; }
+
+Reply Program::run(const ScriptCall& call, std::size_t function) {
+  return interpreter_->run(tx_, kind_, compiled_, call, function);
+}
+
+}  // namespace kiwi

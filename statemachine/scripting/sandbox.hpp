@@ -1,0 +1,113 @@
+#pragma once
+
+// What the code that runs on behalf of Lua works with. Lua calls it without a context, so a thread has one
+// current sandbox. The prices in this folder, like Lua's behaviour, are part of the format: they decide which
+// entries run out of budget.
+//
+// Lua's errors are exceptions. Any other exception passes through Lua and its pcall, and leaves the
+// interpreter unusable until its arena is restored.
+
+#include <clocale>
+#include <cstddef>
+#include <cstdint>
+#include <lua5.1/lua.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "statemachine/scripting/arena.hpp"
+#include "statemachine/scripting/program.hpp"
+
+namespace kiwi::lua {
+
+class Sandbox {
+ public:
+  /// Is the thread's current one while it lives, and gives the thread the C locale.
+  Sandbox(Arena& memory, Budget& limits);
+  Sandbox(const Sandbox&) = delete;
+  Sandbox& operator=(const Sandbox&) = delete;
+  ~Sandbox();
+
+  Arena& arena;
+  Budget& budget;
+  /// Sealed tables are read-only unless this is set.
+  bool unlocked = false;
+  /// Of all source text that was compiled. The message of an error may cost a pass over it.
+  std::uint64_t code_bytes = 0;
+  /// Calls that the error on its way has ended.
+  std::uint64_t unwound_calls = 0;
+  /// While a text is compiled: the thread that does it, and the jumps so far.
+  lua_State* compiling = nullptr;
+  std::uint64_t jumps = 0;
+
+  /// While a library loads.
+  std::vector<LibraryFunction>* registered = nullptr;
+  /// While a script or a function runs.
+  Transaction* tx = nullptr;
+  const ScriptCall* call = nullptr;
+  bool resp3 = false;
+  std::optional<std::uint64_t> random_state;
+  /// "@user_script:1", of the error that has ended it.
+  std::string error_place;
+
+ private:
+  locale_t outer_locale_;
+};
+
+inline thread_local Sandbox* current_sandbox = nullptr;
+inline Sandbox& sandbox() { return *current_sandbox; }
+inline void charge(std::uint64_t steps) { sandbox().budget.work(steps); }
+
+/// The lua_Alloc of the current sandbox.
+void* allocate(void* unused, void* block, std::size_t old_bytes, std::size_t new_bytes);
+
+/// Lets the host change read-only tables while it lives.
+class Unlocked {
+ public:
+  Unlocked() { sandbox().unlocked = true; }
+  Unlocked(const Unlocked&) = delete;
+  Unlocked& operator=(const Unlocked&) = delete;
+  ~Unlocked() { sandbox().unlocked = false; }
+};
+
+/// A string in the making, for which the budget holds memory.
+class Output {
+ public:
+  Output() = default;
+  Output(const Output&) = delete;
+  Output& operator=(const Output&) = delete;
+  ~Output() { sandbox().budget.release(text_.size()); }
+
+  void add(std::string_view text);
+  void add(char c) { add({&c, 1}); }
+  /// The low `bytes` bytes of `value`; zeros beyond the eighth.
+  void add_integer(std::uint64_t value, std::size_t bytes, bool big_endian);
+  std::string_view view() const { return text_; }
+
+ private:
+  std::string text_;
+};
+
+/// The low 64 bits.
+std::uint64_t read_integer(std::string_view bytes, bool big_endian);
+/// Cuts the fraction off. What is out of range becomes the least integer, as in Redis on x86.
+std::int64_t to_int64(double number);
+
+inline void push(lua_State* state, std::string_view text) {
+  lua_pushlstring(state, text.data(), text.size());
+}
+/// Empty for what is neither string nor number. A number becomes a string in its place.
+std::string_view text_at(lua_State* state, int index);
+/// As text_at(), but raises Lua's error for a bad argument.
+std::string_view text_argument(lua_State* state, int index);
+/// Up to the first zero byte.
+inline std::string_view c_string(std::string_view text) { return text.substr(0, text.find('\0')); }
+/// Pushes the field of the table at the top, without metamethods, and gives its type.
+int push_field(lua_State* state, const char* name);
+/// As luaL_error(): the message begins with the script's line.
+[[noreturn]] void raise(lua_State* state, std::string_view message);
+/// Raises {err = "ERR message"}.
+[[noreturn]] void raise_reply(lua_State* state, std::string_view message);
+
+}  // namespace kiwi::lua
