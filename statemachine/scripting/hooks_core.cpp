@@ -18,7 +18,8 @@ void* lua_allocate(lua_State*, void*, std::size_t, std::size_t) __asm__("_Z13lua
 void resize_buckets(lua_State*, int) __asm__("_Z11luaS_resizeP9lua_Statei");
 void* parse(lua_State*, void*, void*, const char*) __asm__("_Z11luaY_parserP9lua_StateP3ZioP7MbufferPKc");
 /// What Lua throws. Unless it is hidden, Lua's references to it do not fit a shared library.
-[[gnu::visibility("hidden")]] extern const std::type_info kLuaError __asm__("_ZTIP11lua_longjmp");
+extern const std::type_info kLuaError __asm__("_ZTIP11lua_longjmp");
+__asm__(".hidden _ZTIP11lua_longjmp");
 
 namespace {
 
