@@ -4,6 +4,11 @@ kiwi_library(actors
     clients/admission.cpp
     clients/client_requests.cpp
     clients/client_socket.cpp
+    clients/connection_blocking.cpp
+    clients/connection_exec.cpp
+    clients/connection_group.cpp
+    clients/connection_pubsub.cpp
+    clients/connection_steps.cpp
     clients/request_backlog.cpp
     runtime/io_turn.cpp
     peers/join_client.cpp

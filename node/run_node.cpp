@@ -224,6 +224,11 @@ int serve(const NodeOptions& o, const NodeSeams& seams, NodeLog& node_log, sigse
   };
   start.redis.allocated_bytes = make_heap_probe();
   start.redis.stages = start.replica.stages;
+  // Only once: a second signal would cut the shutdown short.
+  start.redis.shut_down = [asked = std::make_shared<bool>()] {
+    if (!std::exchange(*asked, true))
+      ::kill(::getpid(), SIGTERM);
+  };
   start.hands_over = true;
   start.reopen = [o, env = seams.env, descriptors,
                   address = opened->identity.address]() -> Result<OpenedReplica> {

@@ -1,10 +1,14 @@
 kiwi_library(server FAULT_VARIANT
   SOURCES
+    blocking_command.cpp
+    client_control.cpp
     client_registry.cpp
     cluster.cpp
+    command_parts.cpp
     command_reply.cpp
     config_table.cpp
     config_value.cpp
+    deliveries.cpp
     hello.cpp
     help.cpp
     info.cpp
@@ -15,6 +19,11 @@ kiwi_library(server FAULT_VARIANT
     server_config.cpp
     session.cpp
     session_client.cpp
+    session_pubsub.cpp
+    session_transaction.cpp
+    subscriptions.cpp
     topology.cpp
+    transaction_queue.cpp
+    waiters.cpp
     words.cpp
   LINK kiwi::messages kiwi::raft kiwi::statemachine)

@@ -1,5 +1,7 @@
 #include "server/client_registry.hpp"
 
+#include <utility>
+
 #include "messages/assert.hpp"
 
 namespace kiwi {
@@ -28,18 +30,26 @@ void ClientRegistry::reset_statistics(const StateBaseline& baseline) {
   baseline_ = baseline;
 }
 
-std::string client_line(const ClientInfo& client, std::uint64_t now_ms) {
-  // Flags as Redis names them: r READONLY, e no-evict, c closing, N none of all.
-  std::string flags;
-  if (client.readonly)
-    flags += 'r';
-  if (client.closing)
-    flags += 'c';
-  if (client.no_evict)
-    flags += 'e';
-  if (flags.empty())
-    flags = "N";
+namespace {
 
+/// As Redis names them.
+std::string flags_of(const ClientInfo& client) {
+  const std::pair<char, bool> all[] = {{'P', client.subscribed()},
+                                       {'x', client.queued_commands >= 0},
+                                       {'b', client.blocked || client.paused},
+                                       {'r', client.readonly},
+                                       {'c', client.closing},
+                                       {'e', client.no_evict}};
+  std::string flags;
+  for (const auto& [letter, is_set] : all)
+    if (is_set)
+      flags += letter;
+  return flags.empty() ? "N" : flags;
+}
+
+}  // namespace
+
+std::string client_line(const ClientInfo& client, std::uint64_t now_ms) {
   std::string out;
   auto add = [&out](std::string_view name, std::string_view value) {
     if (!out.empty())
@@ -48,7 +58,7 @@ std::string client_line(const ClientInfo& client, std::uint64_t now_ms) {
     out += '=';
     out += value;
   };
-  auto add_number = [&add](std::string_view name, std::int64_t value) { add(name, std::to_string(value)); };
+  auto add_number = [&add](std::string_view name, auto value) { add(name, std::to_string(value)); };
   auto seconds_since = [now_ms](std::uint64_t then_ms) {
     return static_cast<std::int64_t>(now_ms > then_ms ? (now_ms - then_ms) / 1000 : 0);
   };
@@ -59,16 +69,24 @@ std::string client_line(const ClientInfo& client, std::uint64_t now_ms) {
   add("name", client.name);
   add_number("age", seconds_since(client.connected_ms));
   add_number("idle", seconds_since(client.last_command_ms));
-  add("flags", flags);
+  add("flags", flags_of(client));
   add_number("db", client.database);
-  // No publish-subscribe, no transactions: these are facts, and clients look for them.
-  add_number("sub", 0);
-  add_number("psub", 0);
-  add_number("ssub", 0);
-  add_number("multi", -1);
-  add_number("qbuf", static_cast<std::int64_t>(client.query_buffer_bytes + client.backlog_bytes));
-  add_number("oll", static_cast<std::int64_t>(client.waiting_replies));
-  add_number("omem", static_cast<std::int64_t>(client.reply_buffer_bytes));
+  add_number("sub", client.channels);
+  add_number("psub", client.patterns);
+  add_number("ssub", client.shard_channels);
+  add_number("multi", client.queued_commands);
+  const auto input_bytes = client.query_buffer_bytes + client.backlog_bytes;
+  add_number("qbuf", input_bytes);
+  add_number("qbuf-free", 0);
+  add_number("argv-mem", 0);
+  add_number("multi-mem", client.queued_bytes);
+  add_number("rbs", 0);
+  add_number("rbp", 0);
+  add_number("obl", 0);
+  add_number("oll", client.waiting_replies);
+  add_number("omem", client.reply_buffer_bytes);
+  add_number("tot-mem", input_bytes + client.queued_bytes + client.reply_buffer_bytes);
+  add("events", client.reply_buffer_bytes == 0 ? "r" : "rw");
   std::string command(client.last_command);
   if (!client.last_subcommand.empty())
     command += "|" + std::string(client.last_subcommand);

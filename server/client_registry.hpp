@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "messages/resp_writer.hpp"
+#include "server/subscriptions.hpp"
 
 namespace kiwi {
 
@@ -31,12 +32,22 @@ struct ClientInfo {
   std::uint8_t database = 0;
   bool no_evict = false;
   bool closing = false;  // QUIT was sent
+  bool ended = false;    // it is closed, and about to be removed
   std::uint64_t commands = 0;
+  std::int64_t queued_commands = -1;  // since MULTI; -1: there was none
+  std::uint64_t queued_bytes = 0;
+  std::size_t channels = 0;  // that it is subscribed to
+  std::size_t patterns = 0;
+  std::size_t shard_channels = 0;
   // Kept up to date by the connection:
+  bool blocked = false;  // a blocking command has found nothing
+  bool paused = false;   // its next command waits for the end of CLIENT PAUSE
   std::uint64_t query_buffer_bytes = 0;
   std::uint64_t backlog_bytes = 0;       // more input, read ahead while replies wait
   std::uint64_t waiting_replies = 0;     // reply slots not yet written
   std::uint64_t reply_buffer_bytes = 0;  // written but not yet taken by the socket
+
+  bool subscribed() const { return channels + patterns + shard_channels != 0; }
 };
 
 /// Counts since the registry was made, or since ClientRegistry::reset_statistics. The connection and its
@@ -56,6 +67,7 @@ struct ServerTotals {
   /// (c) ClientInfo::backlog_bytes of all open connections, and connections closed at a limit of these.
   std::uint64_t backlog_bytes = 0;
   std::uint64_t backlog_disconnections = 0;
+  std::uint64_t subscriber_disconnections = 0;  // (c) closed because they would have missed a message
 };
 
 /// Counters of the state machine, which only it can change, as they were at CONFIG RESETSTAT.
@@ -81,6 +93,9 @@ class ClientRegistry {
   /// Sorted by id, that is by age.
   const std::map<std::uint64_t, const ClientInfo*>& all() const { return clients_; }
 
+  Subscriptions& subscriptions() { return subscriptions_; }
+  const Subscriptions& subscriptions() const { return subscriptions_; }
+
   ServerTotals& totals() { return totals_; }
   const ServerTotals& totals() const { return totals_; }
   /// CONFIG RESETSTAT: zeroes the totals that Redis has too. Kiwi's own count on.
@@ -90,11 +105,12 @@ class ClientRegistry {
  private:
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, const ClientInfo*> clients_;
+  Subscriptions subscriptions_;
   ServerTotals totals_;
   StateBaseline baseline_;
 };
 
-/// One line of CLIENT LIST, with its line break. Only fields that say something true about Kiwi.
+/// One line of CLIENT LIST, with its line break. Buffers that Kiwi does not have are 0.
 std::string client_line(const ClientInfo& client, std::uint64_t now_ms);
 
 }  // namespace kiwi

@@ -91,7 +91,7 @@ Reply get_keys(const RedisCommand& command, bool with_flags) {
   const auto* spec = find_command(inner);
   if (spec == nullptr)
     return Reply::error("ERR Invalid command specified");
-  if (!has_keys(*spec))
+  if (!has_keys(*spec) || spec->key_flags == "not_key")
     return Reply::error("ERR The command has no key arguments");
   if (!arity_fits(*spec, inner.args.size()))
     return Reply::error("ERR Invalid number of arguments specified for command");

@@ -35,6 +35,7 @@ std::vector<ConfigParameter> effective_parameters(const ConfigFacts& facts) {
       .kind = ValueKind::memory, .least = 64 << 10, .most = std::int64_t{1} << 50};
   return {
       {"loglevel", facts.log_level, choice_of("debug verbose notice warning")},
+      {kKeyspaceEventsParameter, ""},
       limit("client-query-buffer-limit", &ClientLimits::max_backlog_bytes, kBacklog),
       limit("maxclients", &ClientLimits::max_clients, between(1, 1'000'000)),
       limit("tcp-keepalive", &ClientLimits::tcp_keepalive_s, between(0, 32'767)),
@@ -76,7 +77,6 @@ std::vector<ConfigParameter> promising_parameters() {
       {"maxmemory", "0", kAnyMemory, kNoEviction},
       {"maxmemory-clients", "0", kAnyText, "Kiwi does not evict clients; see total-query-buffer-limit"},
       {"maxmemory-policy", "noeviction", kPolicies, kNoEviction},
-      {"notify-keyspace-events", "", kAnyText, "Kiwi sends no keyspace notifications"},
       {"protected-mode", "no", kYesOrNo, kNoPasswords},
       {"requirepass", "", kAnyText, kNoPasswords},
       {"save", "", kAnyText, "Kiwi writes no RDB files; see kiwi-node backup"},
@@ -91,6 +91,7 @@ std::vector<ConfigParameter> ignored_parameters() {
     return ConfigParameter{.name = name, .value = value, .syntax = syntax, .alias = alias};
   };
   return {
+      renamed("busy-reply-threshold", "lua-time-limit", "5000", kAnyCount),
       renamed("hash-max-listpack-entries", "hash-max-ziplist-entries", "512", kAnyCount),
       renamed("hash-max-listpack-value", "hash-max-ziplist-value", "64", kAnyMemory),
       renamed("list-max-listpack-size", "list-max-ziplist-size", "-2", between(-kMostInt - 1, kMostInt)),

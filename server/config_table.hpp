@@ -42,6 +42,9 @@ struct ConfigFacts {
   std::function<std::uint64_t(std::uint64_t)> fit_clients = {};
 };
 
+/// The one parameter whose value is not the node's own, but replicated.
+inline constexpr std::string_view kKeyspaceEventsParameter = "notify-keyspace-events";
+
 struct ConfigParameter {
   std::string_view name;  // lower case
   std::string value;      // as canonical_value() gives it

@@ -27,8 +27,10 @@ struct ServerEnvironment {
   bool forwards = false;                 // --follower-mode forward
   bool cluster_enabled = true;           // false: it presents itself as a standalone Redis
   std::string master_name = "mymaster";  // for SENTINEL
-  /// The one part that changes. It is here so that it outlives a Redis port that is closed and opened again.
+  /// These two change. They are here so that they outlive a Redis port that is closed and opened again.
   std::shared_ptr<ServerConfig> config = std::make_shared<ServerConfig>();
+  /// How many watchers this process has named. The ids of clients start again with each Redis port.
+  std::shared_ptr<std::uint64_t> watchers = std::make_shared<std::uint64_t>();
 };
 
 inline std::string_view redis_mode(const ServerEnvironment& environment) {

@@ -38,10 +38,14 @@ void info_clients(const InfoSources& from, InfoText& out) {
   std::uint64_t largest_query = 0;
   std::uint64_t largest_reply = 0;
   std::uint64_t waiting = 0;
+  std::uint64_t blocked = 0;
+  std::uint64_t subscribed = 0;
   for (const auto& [id, client] : from.clients.all()) {
     largest_query = std::max(largest_query, client->query_buffer_bytes + client->backlog_bytes);
     largest_reply = std::max(largest_reply, client->reply_buffer_bytes);
     waiting += client->waiting_replies;
+    blocked += client->blocked || client->paused ? 1 : 0;
+    subscribed += client->subscribed() ? 1 : 0;
   }
   out.section("Clients");
   out.add("connected_clients", from.clients.size());
@@ -50,6 +54,8 @@ void info_clients(const InfoSources& from, InfoText& out) {
   out.add("client_recent_max_output_buffer", largest_reply);
   out.add("total_query_buffer_bytes", from.clients.totals().backlog_bytes);
   out.add("commands_in_flight", waiting);
+  out.add("blocked_clients", blocked);
+  out.add("pubsub_clients", subscribed);
 }
 
 void info_memory(const InfoSources& from, InfoText& out) {
@@ -97,6 +103,11 @@ void info_stats(const InfoSources& from, InfoText& out) {
   out.add("client_query_buffer_limit_disconnections", totals.backlog_disconnections);
   out.add("total_error_replies", totals.error_replies);
   out.add("protocol_errors", totals.protocol_errors);
+  const auto& subscriptions = from.clients.subscriptions();
+  out.add("pubsub_channels", subscriptions.topics(TopicKind::channel).size());
+  out.add("pubsub_patterns", subscriptions.topics(TopicKind::pattern).size());
+  out.add("pubsubshard_channels", subscriptions.topics(TopicKind::shard_channel).size());
+  out.add("pubsub_disconnections", totals.subscriber_disconnections);
   if (!from.status.with_stats)
     return;
   out.add("log_lines_dropped", from.process.log_lines_dropped);

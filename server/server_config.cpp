@@ -6,6 +6,7 @@
 
 #include "statemachine/commands/common/glob.hpp"
 #include "statemachine/commands/common/text.hpp"
+#include "statemachine/transaction/key_event.hpp"
 
 namespace kiwi {
 
@@ -13,13 +14,6 @@ namespace {
 
 /// Of an unknown name in an error.
 constexpr std::size_t kShownNameBytes = 128;
-
-struct ConfigChange {
-  ConfigParameter* parameter = nullptr;
-  std::string name;  // the one that the client used, in lower case
-  std::string_view text;
-  std::string value = {};
-};
 
 Reply set_failed(std::string_view name, const std::string& reason) {
   return Reply::error("ERR CONFIG SET failed (possibly related to argument '" + std::string(name) + "') - " +
@@ -30,7 +24,7 @@ Reply set_failed(std::string_view name, const std::string& reason) {
 
 ServerConfig::ServerConfig(ConfigFacts facts) : facts_(std::move(facts)), table_(config_table(facts_)) {}
 
-Reply ServerConfig::get(const RedisCommand& command) const {
+Reply ServerConfig::get(const RedisCommand& command, std::string_view keyspace_events) const {
   // By lower-case name: a parameter shows up once, however many patterns it matches. A parameter that is
   // asked for by its name is answered under the name as the client wrote it.
   std::map<std::string_view, std::pair<std::string_view, std::string_view>> found;
@@ -41,7 +35,8 @@ Reply ServerConfig::get(const RedisCommand& command) const {
     for (const auto& parameter : table_)
       for (const auto name : {parameter.name, parameter.alias})
         if (!name.empty() && (is_pattern ? glob_matches(pattern, name) : pattern == name))
-          found.try_emplace(name, is_pattern ? name : asked, parameter.value);
+          found.try_emplace(name, is_pattern ? name : asked,
+                            name == kKeyspaceEventsParameter ? keyspace_events : parameter.value);
   }
   std::vector<Reply> pairs;
   for (const auto& [key, shown] : found) {
@@ -51,30 +46,50 @@ Reply ServerConfig::get(const RedisCommand& command) const {
   return Reply::map(std::move(pairs));
 }
 
+bool ServerConfig::asks_for_keyspace_events(const RedisCommand& command) {
+  return std::any_of(command.args.begin() + 2, command.args.end(), [](const Bytes& pattern) {
+    return glob_matches(lower(pattern.view()), kKeyspaceEventsParameter);
+  });
+}
+
 Reply ServerConfig::set(const RedisCommand& command) {
+  auto changes = changes_of(command);
+  if (!changes)
+    return changes.error();
+  for (auto& change : *changes) assign(*change.parameter, std::move(change.value));
+  return Reply::ok();
+}
+
+std::optional<std::string> ServerConfig::keyspace_events_in(const RedisCommand& command) {
+  for (const auto& change : changes_of(command).value_or(std::vector<Change>()))
+    if (change.name == kKeyspaceEventsParameter)
+      return change.value;
+  return std::nullopt;
+}
+
+tl::expected<std::vector<ServerConfig::Change>, Reply> ServerConfig::changes_of(const RedisCommand& command) {
   const auto& args = command.args;
   if (args.size() % 2 != 0)
-    return errors::syntax();
+    return tl::unexpected(errors::syntax());
   // As in Redis, an error in any name comes before one in a value.
-  std::vector<ConfigChange> changes;
+  std::vector<Change> changes;
   for (std::size_t i = 2; i < args.size(); i += 2) {
     const auto name = args[i].view();
     auto* parameter = find(name);
     if (parameter == nullptr)
-      return Reply::error("ERR Unknown option or number of arguments for CONFIG SET - '" +
-                          std::string(name.substr(0, kShownNameBytes)) + "'");
-    if (std::ranges::find(changes, lower(name), &ConfigChange::name) != changes.end())
-      return set_failed(name, "duplicate parameter");
+      return tl::unexpected(Reply::error("ERR Unknown option or number of arguments for CONFIG SET - '" +
+                                         std::string(name.substr(0, kShownNameBytes)) + "'"));
+    if (std::ranges::find(changes, lower(name), &Change::name) != changes.end())
+      return tl::unexpected(set_failed(name, "duplicate parameter"));
     changes.push_back({parameter, lower(name), args[i + 1].view()});
   }
   for (auto& change : changes) {
     auto value = check(*change.parameter, change.text);
     if (!value)
-      return set_failed(change.name, value.error());
+      return tl::unexpected(set_failed(change.name, value.error()));
     change.value = std::move(*value);
   }
-  for (auto& change : changes) assign(*change.parameter, std::move(change.value));
-  return Reply::ok();
+  return changes;
 }
 
 ConfigParameter* ServerConfig::find(std::string_view name) {
@@ -86,6 +101,11 @@ ConfigParameter* ServerConfig::find(std::string_view name) {
 
 tl::expected<std::string, std::string> ServerConfig::check(const ConfigParameter& parameter,
                                                            std::string_view text) const {
+  if (parameter.name == kKeyspaceEventsParameter) {
+    if (const auto setting = parse_keyspace_events(text))
+      return keyspace_events_text(*setting);
+    return tl::unexpected("Invalid event class character. Use 'A" + std::string(kEventLetters) + "'.");
+  }
   auto value = canonical_value(parameter.syntax, text);
   if (!value || *value == parameter.value)
     return value;

@@ -7,6 +7,7 @@
 #include "messages/key_slot.hpp"
 #include "messages/parse_address.hpp"
 #include "server/cluster.hpp"
+#include "server/command_parts.hpp"
 #include "server/command_reply.hpp"
 #include "server/hello.hpp"
 #include "server/help.hpp"
@@ -16,30 +17,21 @@
 #include "server/sentinel.hpp"
 #include "statemachine/commands/common/arguments.hpp"
 #include "statemachine/commands/common/text.hpp"
+#include "statemachine/commands/common/timeout.hpp"
+#include "statemachine/commands/connection_requests.hpp"
 #include "statemachine/transaction/command_error.hpp"
 
 namespace kiwi {
 
 namespace {
 
-std::uint16_t slot_of_first_key(const CommandSpec& spec, const RedisCommand& command) {
-  auto first = static_cast<std::size_t>(spec.first_key);
-  if (first == 0 && has_keys(spec))
-    if (const auto positions = key_positions(spec, command); !positions.empty())
-      first = positions.front();
-  if (first == 0 || first >= command.args.size())
-    return 0;
-  return key_slot(command.args[first].view());
+bool is_for_subscribers(const CommandSpec& spec) {
+  return spec.container.empty() && (spec.name.ends_with("subscribe") || spec.name == "ping" ||
+                                    spec.name == "quit" || spec.name == "reset");
 }
 
-Reply select_database(std::string_view wanted, ClientInfo& client) {
-  try {
-    client.database = to_database(wanted);
-    return Reply::ok();
-  } catch (const CommandError& error) {
-    return Reply::error(error.text);
-  }
-}
+/// An acknowledged write is on a majority of the voters; the leader is no replica.
+Reply wait_reply(const NodeStatus& status) { return Reply::of(std::ssize(status.membership.voters) / 2); }
 
 bool is_http(std::string_view name) { return is_word(name, "post") || is_word(name, "host:"); }
 
@@ -58,64 +50,105 @@ Session::Session(std::shared_ptr<ClientRegistry> registry,
   registry_->add(info_);
 }
 
-Session::~Session() { registry_->remove(info_); }
+Session::~Session() {
+  unsubscribe_from_all();
+  registry_->remove(info_);
+}
+
+std::string Session::end() {
+  info_.ended = true;
+  unsubscribe_from_all();
+  return std::exchange(watcher_, {}).name;
+}
 
 Step Session::handle(const RedisCommand& command, std::uint64_t now_ms) {
   KIWI_ASSERT(!command.args.empty(), "a command has a name");
   info_.last_command_ms = now_ms;
+  silent_ = std::exchange(skips_next_reply_, false) || replies_off_;
   const auto* spec = find_command(command);
   if (spec == nullptr && is_http(command.args[0].view()))
     return HttpRequest{};
   if (spec == nullptr)
-    return reply_now(Reply::error(unknown_command_error(command)));
+    return reject(spec, unknown_command_error(command));
   if (!arity_fits(*spec, command.args.size()))
-    return reply_now(Reply::error(wrong_arity_error(*spec)));
+    return reject(spec, wrong_arity_error(*spec));
   ++info_.commands;
   ++registry_->totals().commands;
   const bool is_subcommand = !spec->container.empty();
   info_.last_command = is_subcommand ? spec->container : spec->name;
   info_.last_subcommand = is_subcommand ? spec->name : std::string_view();
-  if (spec->container == "cluster" && !environment_->cluster_enabled)
+  if (only_listens() && !is_for_subscribers(*spec))
+    return reject(
+        spec,
+        "ERR Can't execute '" + full_name(*spec) +
+            "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+  if (is_queued(*spec))
+    return enqueue(*spec, command);
+  return run(*spec, command, now_ms);
+}
+
+Step Session::run_queued(const RedisCommand& command, std::uint64_t now_ms) {
+  return run(*find_command(command), command, now_ms);
+}
+
+bool Session::may_write(const RedisCommand& command) const {
+  const auto* spec = find_command(command);
+  return spec != nullptr &&
+         (spec->place == CommandPlace::write || (spec->name == "exec" && queue_ && queue_->writes()));
+}
+
+Step Session::run(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms) {
+  if (is_for_machine(spec))
+    return on_machine(spec, command);
+  if (spec.container == "cluster" && !environment_->cluster_enabled)
     return reply_now(Reply::error("ERR This instance has cluster support disabled"));
-  const bool fast = (spec->flags & kFlagFast) != 0;
-  switch (spec->place) {
-    case CommandPlace::write:
-      return SubmitCommand{CommandMode::write, slot_of_first_key(*spec, command), fast};
-    case CommandPlace::read:
-      return SubmitCommand{info_.readonly ? CommandMode::stale_read : CommandMode::read,
-                           slot_of_first_key(*spec, command), fast};
-    case CommandPlace::connection:
-      return on_connection(*spec, command, now_ms);
-    case CommandPlace::node:
-      return on_node(*spec, command);
+  try {
+    return spec.place == CommandPlace::node ? on_node(spec, command) : on_connection(spec, command, now_ms);
+  } catch (const CommandError& error) {
+    return reply_now(Reply::error(error.text));
   }
-  KIWI_ASSERT(false, "every command has a place");
-  return ReplyNow{};
+}
+
+Step Session::on_machine(const CommandSpec& spec, const RedisCommand& command) const {
+  SubmitCommand route{spec.place == CommandPlace::write ? CommandMode::write : read_mode(),
+                      slot_of_first_key(spec, command).value_or(0), (spec.flags & kFlagFast) != 0};
+  // Cluster clients send these to any node, or to all.
+  route.any_node = (spec.flags & kFlagPubsub) != 0 || spec.container == "script";
+  if (auto publication = publication_of(spec, command))
+    return Publish{std::move(*publication), route};
+  if ((spec.flags & kFlagBlocking) != 0)
+    if (auto blocking = BlockingCommand::parse(spec, command, info_.database))
+      return Block{std::move(*blocking), route};
+  return route;
 }
 
 Step Session::on_connection(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms) {
   const auto& args = command.args;
-  const auto name = info_.last_command;
+  const auto name = spec.container.empty() ? spec.name : spec.container;
   if (spec.name == "help" && !spec.container.empty())
     return reply_now(help_reply(spec.container));
-  if (name == "ping") {
-    if (args.size() > 2)
-      return reply_now(Reply::error(wrong_arity_error(spec)));
-    return reply_now(args.size() == 1 ? Reply::simple("PONG") : Reply::bulk(args[1]));
-  }
+  if (name == "ping")
+    return reply_now(ping(spec, command));
+  if (spec.group == "transactions")
+    return on_transaction(spec, command);
+  if (spec.group == "pubsub")
+    return on_pubsub(spec, command);
   if (name == "client")
-    return reply_now(client(spec, command, now_ms));
+    return on_client(spec, command, now_ms);
+  if (name == "shutdown")
+    return parse_shutdown(command);
   if (name == "command")
     return reply_now(command_reply(spec, command));
   if (name == "config")
-    return reply_now(spec.name == "set" ? environment_->config->set(command)
-                                        : environment_->config->get(command));
+    return config(spec, command);
   if (name == "cluster")
     return reply_now(Reply::of(key_slot(args[2].view())));  // KEYSLOT; the rest asks the node
   if (name == "echo")
     return reply_now(Reply::bulk(args[1]));
-  if (name == "select")
-    return reply_now(select_database(args[1].view(), info_));
+  if (name == "select") {
+    info_.database = to_database(args[1].view());
+    return reply_now(Reply::ok());
+  }
   if (name == "auth")
     return reply_now(authenticate(command));
   if (name == "hello")
@@ -124,16 +157,40 @@ Step Session::on_connection(const CommandSpec& spec, const RedisCommand& command
     info_.readonly = name == "readonly";
     return reply_now(Reply::ok());
   }
-  if (name == "reset") {
-    reset();
-    return reply_now(Reply::simple("RESET"));
-  }
+  if (name == "reset")
+    return reset();
   KIWI_ASSERT(name == "quit", "every command of the connection is handled here");
   info_.closing = true;
   return ReplyNow{Reply::ok(), true};
 }
 
+Reply Session::ping(const CommandSpec& spec, const RedisCommand& command) const {
+  const auto& args = command.args;
+  if (args.size() > 2)
+    return Reply::error(wrong_arity_error(spec));
+  if (only_listens())
+    return Reply::array(
+        {Reply::bulk(std::string("pong")), Reply::bulk(args.size() == 1 ? Bytes() : args[1])});
+  return args.size() == 1 ? Reply::simple("PONG") : Reply::bulk(args[1]);
+}
+
+Step Session::config(const CommandSpec& spec, const RedisCommand& command) {
+  auto& settings = *environment_->config;
+  if (spec.name == "get") {
+    if (ServerConfig::asks_for_keyspace_events(command))
+      return NeedStatus{.with_stats = true, .holds = true};
+    return reply_now(settings.get(command));
+  }
+  if (const auto classes = settings.keyspace_events_in(command))
+    return ReplicateConfig{keyspace_events_request(*classes)};
+  return reply_now(settings.set(command));
+}
+
 Step Session::on_node(const CommandSpec& spec, const RedisCommand& command) {
+  if (spec.name == "wait") {
+    to_integer(command.args[1].view());
+    to_timeout_ms(command.args[2].view(), TimeUnit::milliseconds, 0);
+  }
   if (spec.name == "info" && spec.container.empty())
     return NeedStatus{.with_stats = true, .with_heap = info_shows(command, "memory")};
   if (spec.container == "raft.node" || spec.name == "raft.transfer_leader" || spec.name == "join") {
@@ -178,6 +235,10 @@ Reply Session::answer(const RedisCommand& command, RespVersion version, const No
     return sentinel_reply(spec->name, command, with_announced_addresses(status), *environment_);
   if (spec->name == "role")
     return role_reply(with_announced_addresses(status), *environment_);
+  if (spec->name == "wait")
+    return wait_reply(status);
+  if (spec->container == "config" && spec->name == "get")
+    return environment_->config->get(command, status.state.keyspace_events);
   if (spec->name == "raft.nodes")
     return raft_nodes_reply(status);
   if (spec->container == "raft.snapshot")
@@ -208,12 +269,16 @@ NodeStatus Session::with_announced_addresses(NodeStatus status) const {
   return status;
 }
 
-void Session::reset() {
+ReplyNow Session::reset() {
   // As in Redis 7: the library's name and the no-evict flag describe the client and stay.
   info_.name.clear();
   info_.version = RespVersion::resp2;
   info_.readonly = false;
   info_.database = 0;
+  if (std::exchange(replies_off_, false))
+    silent_ = false;
+  unsubscribe_from_all();
+  return discard(Reply::simple("RESET"));
 }
 
 ReplyNow Session::reply_now(Reply reply) {

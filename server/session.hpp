@@ -19,20 +19,28 @@
 //   MakeSnapshot    -> BuildSnapshot to the raft actor, then snapshot_reply(manifest)
 //   AskAdmin        -> AdminCall to the raft actor, then admin_reply(spec, call, answer)
 //   HttpRequest     -> no reply; close once the earlier replies are written
+//
+// The other steps say at their declarations what they ask for.
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
+#include <tl/expected.hpp>
 #include <variant>
+#include <vector>
 
 #include "messages/client.hpp"
 #include "messages/client_calls.hpp"
 #include "messages/ids.hpp"
 #include "messages/resp_writer.hpp"
 #include "server/admin_call.hpp"
+#include "server/blocking_command.hpp"
+#include "server/client_control.hpp"
 #include "server/client_registry.hpp"
 #include "server/environment.hpp"
 #include "server/refusal.hpp"
+#include "server/transaction_queue.hpp"
 #include "statemachine/commands/command_table.hpp"
 
 namespace kiwi {
@@ -41,18 +49,55 @@ struct NodeStatus;
 
 struct ReplyNow {
   Reply reply;
-  bool close = false;  // QUIT: close after this reply; nothing that comes behind it is looked at
+  bool close = false;              // QUIT: close after this reply; nothing that comes behind it is looked at
+  std::string ended_watcher = {};  // not empty: the replicas are to forget it
 };
 /// For the state machine, through the raft actor.
 struct SubmitCommand {
   CommandMode mode = CommandMode::write;
   std::uint16_t slot = 0;  // of the first key, for MOVED; 0 for a command without a key
   bool fast = false;       // COMMAND INFO's flag
+  bool any_node = false;   // see ClientCommand
+};
+/// The same, with another request in the command's place.
+struct SubmitRequest {
+  RedisCommand request;
+  SubmitCommand route;
+};
+/// The same; the reply is the number of this node's receivers.
+struct Publish {
+  Publication publication;
+  SubmitCommand route;
+};
+/// CONFIG SET with the replicated parameter: the request goes first, then Session::set_config().
+struct ReplicateConfig {
+  RedisCommand request;
+};
+struct ExecTransaction {
+  std::optional<RedisCommand> request;  // nothing: the replica has no part in it
+  SubmitCommand route;
+  std::string watcher;  // must be ended separately if the request may not have been applied
+  ExecSequel sequel;
+};
+/// Nothing further is handled until it has its reply.
+struct Block {
+  BlockingCommand command;
+  SubmitCommand route;
+};
+/// A read barrier, then Session::subscribe(). Nothing further is handled until then.
+struct Subscribe {
+  TopicKind kind = TopicKind::channel;
+  std::vector<Bytes> names;
+};
+/// Pushes in the place of a reply; CLIENT REPLY does not silence them.
+struct Confirm {
+  std::vector<Reply> pushes;
 };
 /// The node's own figures are needed for the reply.
 struct NeedStatus {
   bool with_stats = false;  // those of the storage and of the process too (INFO)
   bool with_heap = false;   // and ProcessFigures::allocated_bytes
+  bool holds = false;       // nothing further is handled until it has its reply
 };
 struct InitCluster {};
 struct PutDigestMarker {};
@@ -66,8 +111,10 @@ struct AskAdmin {
 };
 /// A web page can make a browser send lines of its choice to this port, after a POST line and a Host header.
 struct HttpRequest {};
-using Step = std::variant<ReplyNow, SubmitCommand, NeedStatus, InitCluster, PutDigestMarker, GetDigest,
-                          MakeSnapshot, AskAdmin, HttpRequest>;
+using Step =
+    std::variant<ReplyNow, SubmitCommand, NeedStatus, InitCluster, PutDigestMarker, GetDigest, MakeSnapshot,
+                 AskAdmin, HttpRequest, SubmitRequest, Publish, ReplicateConfig, ExecTransaction, Block,
+                 Subscribe, Confirm, KillClients, UnblockClient, PauseClients, UnpauseClients, ShutDown>;
 
 struct ConnectionFacts {
   std::string address;        // "127.0.0.1:50000"
@@ -88,6 +135,16 @@ class Session {
   /// SETNAME) take effect at once, so for all commands behind this one.
   Step handle(const RedisCommand& command, std::uint64_t now_ms);
 
+  /// For a LocalCommand of a transaction that has run.
+  Step run_queued(const RedisCommand& command, std::uint64_t now_ms);
+  /// For CLIENT PAUSE WRITE.
+  bool may_write(const RedisCommand& command) const;
+  /// `after`: the index of the read barrier. The error says why nothing was subscribed.
+  tl::expected<Confirm, Reply> subscribe(const Subscribe& wanted, Index after);
+  Reply set_config(const RedisCommand& command) { return environment_->config->set(command); }
+  /// The connection is over. Gives the watcher that the replicas are to forget, if there is one.
+  std::string end();
+
   /// The reply to a command for which handle() said NeedStatus. `version` is what version() was right after
   /// that handle(). `status` has the storage's figures if they were asked for.
   Reply answer(const RedisCommand& command, RespVersion version, const NodeStatus& status,
@@ -98,24 +155,61 @@ class Session {
 
   /// How the reply to the command handled last is written.
   RespVersion version() const { return info_.version; }
+  /// CLIENT REPLY wants none for the command handled last.
+  bool silent() const { return silent_; }
   std::uint64_t id() const { return info_.id; }
   const ClientInfo& info() const { return info_; }
   /// For the members that the connection keeps up to date (client_registry.hpp).
   ClientInfo& info() { return info_; }
 
  private:
+  Step run(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms);
+  Step on_machine(const CommandSpec& spec, const RedisCommand& command) const;
+  CommandMode read_mode() const { return info_.readonly ? CommandMode::stale_read : CommandMode::read; }
+  /// Its client could not tell most replies from messages.
+  bool only_listens() const { return info_.version == RespVersion::resp2 && info_.subscribed(); }
   Step on_connection(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms);
   Step on_node(const CommandSpec& spec, const RedisCommand& command);
   NodeStatus with_announced_addresses(NodeStatus status) const;
   Step hello(const RedisCommand& command);
+  Reply ping(const CommandSpec& spec, const RedisCommand& command) const;
+  Step config(const CommandSpec& spec, const RedisCommand& command);
+  ReplyNow reset();
+  ReplyNow reply_now(Reply reply);
+
+  // --- session_client.cpp
+  Step on_client(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms);
   Reply client(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms);
   Reply client_list(const RedisCommand& command, std::uint64_t now_ms) const;
-  void reset();
-  ReplyNow reply_now(Reply reply);
+  Reply client_reply(std::string_view mode);
+
+  // --- session_transaction.cpp
+  Step on_transaction(const CommandSpec& spec, const RedisCommand& command);
+  Step watch(const CommandSpec& spec, const RedisCommand& command);
+  Step exec();
+  /// Ends the transaction and the watches.
+  ReplyNow discard(Reply reply);
+  bool is_queued(const CommandSpec& spec) const;
+  ReplyNow enqueue(const CommandSpec& spec, const RedisCommand& command);
+  /// For a command that is not even tried, which fails a transaction. `error` begins with ERR.
+  ReplyNow reject(const CommandSpec* spec, const std::string& error);
+  void show_transaction();
+
+  // --- session_pubsub.cpp
+  Step on_pubsub(const CommandSpec& spec, const RedisCommand& command);
+  Confirm unsubscribe(TopicKind kind, std::vector<Bytes> names);
+  Reply confirmation(TopicKind kind, const char* verb, Reply name);
+  void unsubscribe_from_all();
+  void show_subscriptions();
 
   std::shared_ptr<ClientRegistry> registry_;
   std::shared_ptr<const ServerEnvironment> environment_;
   ClientInfo info_;
+  std::optional<TransactionQueue> queue_;  // since MULTI
+  Watcher watcher_;
+  bool replies_off_ = false;
+  bool skips_next_reply_ = false;
+  bool silent_ = false;
 };
 
 }  // namespace kiwi

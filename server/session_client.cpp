@@ -27,6 +27,30 @@ Reply set_info(const RedisCommand& command, ClientInfo& info) {
 
 }  // namespace
 
+Step Session::on_client(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms) {
+  if (spec.name == "kill")
+    return parse_client_kill(command, *registry_, info_.id);
+  if (spec.name == "unblock")
+    return parse_client_unblock(command);
+  if (spec.name == "pause")
+    return parse_client_pause(command);
+  if (spec.name == "unpause")
+    return UnpauseClients{};
+  return reply_now(client(spec, command, now_ms));
+}
+
+Reply Session::client_reply(std::string_view mode) {
+  const bool on = is_word(mode, "on");
+  if (is_word(mode, "skip"))
+    skips_next_reply_ = true;
+  else if (on || is_word(mode, "off"))
+    replies_off_ = !on;
+  else
+    return syntax_error();
+  silent_ = !on;
+  return Reply::ok();
+}
+
 Reply Session::client(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms) {
   const auto& args = command.args;
   if (spec.name == "id")
@@ -39,6 +63,8 @@ Reply Session::client(const CommandSpec& spec, const RedisCommand& command, std:
     info_.name = args[2].view();
     return Reply::ok();
   }
+  if (spec.name == "reply")
+    return client_reply(args[2].view());
   if (spec.name == "setinfo")
     return set_info(command, info_);
   if (spec.name == "no-evict") {
@@ -56,29 +82,25 @@ Reply Session::client(const CommandSpec& spec, const RedisCommand& command, std:
 Reply Session::client_list(const RedisCommand& command, std::uint64_t now_ms) const {
   const auto& args = command.args;
   std::string lines;
+  std::optional<ClientType> type;
   if (args.size() == 4 && is_word(args[2].view(), "type")) {
-    const auto type = args[3].view();
-    const bool normal = is_word(type, "normal");
-    if (!normal && !is_word(type, "master") && !is_word(type, "replica") && !is_word(type, "slave") &&
-        !is_word(type, "pubsub"))
-      return Reply::error("ERR Unknown client type '" + std::string(type) + "'");
-    // Nodes speak with each other elsewhere: who is here is a normal client.
-    if (!normal)
-      return Reply::verbatim("");
+    type = to_client_type(args[3].view());
   } else if (args.size() > 3 && is_word(args[2].view(), "id")) {
     for (std::size_t i = 3; i < args.size(); ++i) {
       const auto id = parse_integer(args[i].view());
       if (!id)
         return Reply::error("ERR Invalid client ID");
       const auto* other = *id > 0 ? registry_->find(static_cast<std::uint64_t>(*id)) : nullptr;
-      if (other != nullptr)
+      if (other != nullptr && !other->ended)
         lines += client_line(*other, now_ms);
     }
     return Reply::verbatim(std::move(lines));
   } else if (args.size() != 2) {
     return syntax_error();
   }
-  for (const auto& [id, other] : registry_->all()) lines += client_line(*other, now_ms);
+  for (const auto& [id, other] : registry_->all())
+    if (!other->ended && (!type || type == type_of(*other)))
+      lines += client_line(*other, now_ms);
   return Reply::verbatim(std::move(lines));
 }
 

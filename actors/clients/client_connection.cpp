@@ -1,11 +1,10 @@
 #include "actors/clients/client_connection.hpp"
 
 #include <algorithm>
+#include <new>
 
-#include "actors/replica_errors.hpp"
 #include "messages/assert.hpp"
 #include "messages/fault_points.hpp"
-#include "server/raft_commands.hpp"
 
 namespace kiwi {
 
@@ -14,30 +13,56 @@ namespace {
 constexpr std::uint64_t kReplyBudgetBytes = 32ull << 20;
 // The transport holds a second copy of what the client does not take.
 constexpr std::size_t kHandOver = 128 << 10;
-// One command of up to this weight, with none before or behind it, waits for no turn: a health check, an
-// operator, a client that does not pipeline. The limit of clients bounds these.
-constexpr std::uint64_t kExemptWeight = 4 << 10;
 // More input counts as this much in the order of turns: a large value must get its turn in time, too.
 constexpr std::uint64_t kLongInputBytes = 16 << 10;
+}  // namespace
 
-std::uint64_t admission_weight(const RedisCommand& command) {
+std::uint64_t ClientConnection::admission_weight(const RedisCommand& command) {
   std::uint64_t weight = Admission::kCommandWeight;
   for (const auto& argument : command.args) weight += argument.size();
   return weight;
 }
-}  // namespace
 
 ClientConnection::ClientConnection(ClientTransport& transport, std::shared_ptr<RedisShared> shared,
                                    ConnectionFacts facts)
     : transport_(transport),
       shared_(std::move(shared)),
       session_(shared_->registry, shared_->options.environment, std::move(facts), transport.now_ms()),
-      parser_(shared_->options.limits) {}
+      parser_(shared_->options.limits) {
+  shared_->group.join(id(), *this);
+}
 
 ClientConnection::~ClientConnection() {
+  leave();
+  shared_->subscriber_output_bytes -= counted_output_;
   shared_->admission.release(weight_);
   if (waits_for_turn())
     shared_->admission.leave(ticket_);
+}
+
+void ClientConnection::leave() {
+  if (info().ended)
+    return;
+  closing_ = true;
+  shared_->group.leave(id());
+  try {
+    const auto watcher = session_.end();
+    if (const auto blocked = std::move(blocked_))
+      shared_->group.waiters().remove(blocked->ticket, false);
+    end_watcher(watcher);
+  } catch (const std::bad_alloc& cause) {
+    log_failure(cause);  // the replicas drop a forgotten watcher when they need its space
+  }
+}
+
+void ClientConnection::fail(const std::exception& cause) {
+  log_failure(cause);
+  transport_.end();
+}
+
+void ClientConnection::log_failure(const std::exception& cause) const {
+  if (const auto& log = shared_->options.log)
+    log->error("event=client_failed client={} cause=\"{}\"", id(), cause.what());
 }
 
 void ClientConnection::received(std::string_view bytes) {
@@ -47,6 +72,7 @@ void ClientConnection::received(std::string_view bytes) {
   if (const auto& stages = shared_->options.stages)
     read_us_ = stages->now();
   parser_.feed(bytes);
+  info().query_buffer_bytes = parser_.buffered_bytes();
   pump();
   read_us_ = 0;
 }
@@ -59,9 +85,7 @@ void ClientConnection::pump() {
     submit();
     if (parser_.error() && !closing_ && !full()) {
       ++shared_->registry->totals().protocol_errors;
-      slots_.emplace_back();
-      slots_.back().version = session_.version();
-      fill(first_slot_ + slots_.size() - 1, Reply::error("ERR " + *parser_.error()), true);
+      fill(add_slot(false), Reply::error("ERR " + *parser_.error()), true);
     }
     waiting = full() && !closing_;
     if (waiting)
@@ -75,6 +99,8 @@ void ClientConnection::pump() {
   if (full()) {
     if (replies_wait())
       transport_.replies_wait();
+    if (waits_for_keys())
+      transport_.watch_for_close();
     return;
   }
   if (input_over_ && slots_.empty() && unsent() == 0)
@@ -89,13 +115,25 @@ void ClientConnection::take_commands() {
     auto command = next_ ? std::exchange(next_, std::nullopt) : parser_.next();
     if (!command)
       return;
-    if (!terms)
+    const bool paused = pauses_at(*command);
+    if (!paused && !terms)
       terms = ask_admission(*command);
-    if (terms)
-      execute(*command, *terms);
-    else
+    if (paused || !terms) {
       next_ = std::move(command);
+      return;
+    }
+    auto step = session_.handle(*command, transport_.now_ms());
+    take_step(add_slot(session_.silent()), *command, step, *terms);
   }
+}
+
+bool ClientConnection::pauses_at(const RedisCommand& command) {
+  const auto writes_only = shared_->group.pauses_writes_only(transport_.now_ms());
+  if (!writes_only || (*writes_only && !session_.may_write(command)))
+    return false;
+  shared_->group.wait_for_unpause(id());
+  info().paused = true;
+  return true;
 }
 
 std::optional<ClientConnection::Terms> ClientConnection::ask_admission(const RedisCommand& first) {
@@ -127,6 +165,11 @@ void ClientConnection::charge(Slot& slot, const RedisCommand& command) {
   shared_->admission.charge(slot.weight);
 }
 
+void ClientConnection::release(Slot& slot) {
+  weight_ -= slot.weight;
+  shared_->admission.release(std::exchange(slot.weight, 0));
+}
+
 void ClientConnection::input_over() {
   input_over_ = true;
   pump();
@@ -134,6 +177,8 @@ void ClientConnection::input_over() {
 
 void ClientConnection::stop() {
   closing_ = true;
+  if (unblock(refusal(AnswerKind::stopping, {}, 0)))
+    write_ready();
   if (slots_.empty())
     close_when_written();
   else
@@ -162,56 +207,6 @@ void ClientConnection::submit() {
   transport_.submit();
 }
 
-template <class Expected, class MakeReply>
-void ClientConnection::ask(const ReplicaQuestion& question, std::uint64_t slot, MakeReply make_reply) {
-  transport_.ask(question, [this, slot, make_reply](const ReplicaAnswer& answer) {
-    if (auto* error = std::get_if<caf::error>(&answer))
-      fill(slot, refusal_of(slot, *error));
-    else
-      fill(slot, make_reply(std::get<Expected>(answer)));
-    pump();
-  });
-}
-
-void ClientConnection::ask_node(const RedisCommand& command, std::uint64_t slot, RespVersion version,
-                                NeedStatus need) {
-  ask<StatusPtr>(StatusRequest{need.with_stats}, slot,
-                 [this, command, version, need](const StatusPtr& status) {
-                   auto reply = session_.answer(command, version, *status, process_figures(need));
-                   count_error(reply);
-                   return reply;
-                 });
-}
-
-ProcessFigures ClientConnection::process_figures(NeedStatus need) const {
-  const auto& options = shared_->options;
-  auto figures = need.with_stats ? options.process() : ProcessFigures{};
-  if (need.with_heap && options.allocated_bytes)
-    figures.allocated_bytes = options.allocated_bytes();
-  return figures;
-}
-
-void ClientConnection::init_cluster(std::uint64_t slot) {
-  transport_.ask(Bootstrap{}, [this, slot](const ReplicaAnswer& answer) {
-    if (auto* error = std::get_if<caf::error>(&answer))
-      fill(slot, *error == caf::sec::runtime_error ? already_in_cluster()
-                                                   : init_cluster_reply(transport_.render(*error)));
-    else
-      fill(slot, init_cluster_reply({}));
-    pump();
-  });
-}
-
-void ClientConnection::make_snapshot(std::uint64_t slot) {
-  transport_.ask(BuildSnapshot{}, [this, slot](const ReplicaAnswer& answer) {
-    if (auto* manifest = std::get_if<SnapshotManifest>(&answer))
-      fill(slot, snapshot_reply(*manifest));
-    else
-      fill(slot, snapshot_failed(transport_.render(std::get<caf::error>(answer))));
-    pump();
-  });
-}
-
 /// Asked six times for a command, so without a division.
 bool ClientConnection::has_enough_in_flight() const {
   const std::uint64_t commands = slots_.size();
@@ -220,78 +215,58 @@ bool ClientConnection::has_enough_in_flight() const {
 }
 
 bool ClientConnection::full() const {
-  return closing_ || waits_for_turn() || has_enough_in_flight() ||
-         unsent() >= shared_->options.max_unsent_bytes;
+  return closing_ || waits_for_turn() || held_by_ != kNoSlot || session_.info().paused ||
+         has_enough_in_flight() || unsent() >= shared_->options.max_unsent_bytes;
 }
 
 void ClientConnection::note_reply_size(std::uint64_t bytes) {
   reply_estimate_ = std::max(bytes, reply_estimate_ - reply_estimate_ / 8);
 }
 
-void ClientConnection::execute(const RedisCommand& command, Terms terms) {
-  auto step = session_.handle(command, transport_.now_ms());
-  auto slot = first_slot_ + slots_.size();
-  slots_.emplace_back();
-  slots_.back().version = session_.version();
-  if (auto* submit = std::get_if<SubmitCommand>(&step)) {
-    slots_.back().key_slot = submit->slot;
-    if (terms == Terms::refused) {
-      ++shared_->registry->totals().admission_refusals;
-      refuse(slot, AnswerKind::overloaded, {});
-      return;
-    }
-    if (terms == Terms::charged)
-      charge(slots_.back(), command);
-    shared_->requests.add(session_.id(), slot, submit->mode, command, submit->fast, session_.info().database);
-    requests_made_ = true;
-    return;
-  }
-  if (auto* now = std::get_if<ReplyNow>(&step)) {
-    fill(slot, std::move(now->reply), now->close);
-    return;
-  }
-  if (std::holds_alternative<HttpRequest>(step)) {
-    slots_.pop_back();
-    close_on_http();
-    return;
-  }
-  submit();  // what the node is asked now comes after what was sent before
-  if (auto* need = std::get_if<NeedStatus>(&step))
-    ask_node(command, slot, session_.version(), *need);
-  else if (std::holds_alternative<InitCluster>(step))
-    init_cluster(slot);
-  else if (std::holds_alternative<PutDigestMarker>(step))
-    ask<Index>(DigestMarker{}, slot, [](const Index& index) { return digest_marker_reply(index); });
-  else if (std::holds_alternative<MakeSnapshot>(step))
-    make_snapshot(slot);
-  else if (auto* admin = std::get_if<AskAdmin>(&step))
-    ask<AdminAnswer>(admin->call, slot, [this, spec = admin->spec, call = admin->call](AdminAnswer answer) {
-      answer.leader = session_.announced(answer.leader);
-      auto reply = admin_reply(*spec, call, answer);
-      count_error(reply);
-      return reply;
-    });
-  else if (auto* get = std::get_if<GetDigest>(&step))
-    ask<DigestAnswer>(DigestRequest{get->index}, slot, [](const DigestAnswer& a) {
-      return digest_reply(a.found ? std::optional(a.digest) : std::nullopt);
-    });
+std::uint64_t ClientConnection::add_slot(bool silent) {
+  auto& slot = slots_.emplace_back();
+  slot.version = session_.version();
+  slot.silent = silent;
+  return first_slot_ + slots_.size() - 1;
 }
 
-void ClientConnection::close_on_http() {
-  closing_ = true;
-  ++shared_->registry->totals().protocol_errors;
-  if (const auto& log = shared_->options.log)
-    log->warn("event=client_sent_http client={} addr={} help=\"a web page may be attacking this port\"", id(),
-              session_.info().address);
+ClientConnection::Slot* ClientConnection::find_slot(std::uint64_t slot) {
+  return slot < first_slot_ || slot - first_slot_ >= slots_.size() ? nullptr : &slots_[slot - first_slot_];
+}
+
+bool ClientConnection::send(std::uint64_t slot, const RedisCommand& request, const SubmitCommand& route,
+                            Terms terms) {
+  auto& own = *find_slot(slot);
+  own.key_slot = route.slot;
+  if (terms == Terms::refused) {
+    ++shared_->registry->totals().admission_refusals;
+    Answer answer{id(), slot, AnswerKind::overloaded, {}, {}};
+    pass_on(answer);
+    return false;
+  }
+  if (terms == Terms::charged)
+    charge(own, request);
+  shared_->requests.add(id(), slot, route.mode, request, route.fast, info().database, route.any_node);
+  requests_made_ = true;
+  return true;
 }
 
 void ClientConnection::answered(Answer& answer) {
-  if (answer.kind == AnswerKind::done) {
-    count_error(answer.reply);
-    fill(answer.slot, std::move(answer.reply));
-  } else {
-    refuse(answer.slot, answer.kind, answer.leader);
-  }
+  if (find_slot(answer.slot) == nullptr)
+    return;
+  if (blocked_ != nullptr && blocked_->slot == answer.slot)
+    attempt_answered(answer);
+  else if (const auto sequel = sequels_.extract(answer.slot))
+    sequel.mapped()(answer);
+  else
+    pass_on(answer);
+}
+
+void ClientConnection::pass_on(Answer& answer) {
+  if (answer.kind != AnswerKind::done)
+    answer.reply = refusal_at(answer.slot, answer.kind, answer.leader);
+  count_error(answer.reply);
+  fill(answer.slot, std::move(answer.reply));
 }
 
 void ClientConnection::count_error(const Reply& reply) {
@@ -300,44 +275,41 @@ void ClientConnection::count_error(const Reply& reply) {
 }
 
 void ClientConnection::fill(std::uint64_t slot, Reply reply, bool close) {
-  if (slot < first_slot_ || slot - first_slot_ >= slots_.size())
+  auto* s = find_slot(slot);
+  if (s == nullptr)
     return;
-  auto& s = slots_[slot - first_slot_];
-  KIWI_ASSERT(!s.done, "each command is answered once");
-  weight_ -= s.weight;
-  shared_->admission.release(s.weight);
-  s.done = true;
-  s.close = close;
-  s.reply = std::move(reply);
+  KIWI_ASSERT(!s->done, "each command is answered once");
+  release(*s);
+  s->done = true;
+  s->close = close;
   if (close)
     closing_ = true;  // nothing behind it is looked at
+  if (held_by_ == slot)
+    held_by_ = kNoSlot;
+  if (const auto part = parts_.extract(slot))
+    fill_part(part.mapped(), std::move(reply));
+  else
+    s->reply = std::move(reply);
 }
 
-void ClientConnection::refuse(std::uint64_t slot, AnswerKind kind, const NodeAddress& leader) {
-  if (slot < first_slot_ || slot - first_slot_ >= slots_.size())
-    return;
-  ++shared_->registry->totals().error_replies;
-  fill(slot, refusal(kind, session_.announced(leader), slots_[slot - first_slot_].key_slot));
-}
-
-Reply ClientConnection::refusal_of(std::uint64_t slot, const caf::error& error) {
-  ++shared_->registry->totals().error_replies;
-  auto key_slot = slot < first_slot_ ? std::uint16_t{0} : slots_[slot - first_slot_].key_slot;
-  return refusal(answer_kind_of(error), session_.announced(leader_of(error)), key_slot);
+Reply ClientConnection::refusal_at(std::uint64_t slot, AnswerKind kind, const NodeAddress& leader) {
+  const auto* s = find_slot(slot);
+  return refusal(kind, session_.announced(leader), s == nullptr ? 0 : s->key_slot);
 }
 
 void ClientConnection::write_ready() {
-  const bool borrows = out_.empty() && !slots_.empty() && slots_.front().done;
+  const bool borrows = out_.empty() && (!pushes_.empty() || (!slots_.empty() && slots_.front().done));
   if (borrows)
     std::swap(out_, shared_->reply_buffer);
   bool close = false;
-  while (!slots_.empty() && slots_.front().done && !close) {
+  for (write_pushes(); !slots_.empty() && slots_.front().done && !close; write_pushes()) {
     if (KIWI_MUTANT(reply_to_next) && slots_.size() > 1 && slots_[1].done)
       std::swap(slots_[0], slots_[1]);
     auto& s = slots_.front();
     auto before = out_.size();
-    write_reply(s.reply, s.version, out_.back());
-    note_reply_size(out_.size() - before);
+    if (!s.silent)
+      write_reply(s.reply, s.version, out_.back());
+    note_reply_size(s.silent ? weight_bytes(s.reply) : out_.size() - before);
     shared_->registry->totals().output_bytes += out_.size() - before;
     close = s.close;
     slots_.pop_front();
@@ -349,7 +321,7 @@ void ClientConnection::write_ready() {
   hand_over();
   if (borrows && out_.empty())
     std::swap(out_, shared_->reply_buffer);
-  info.reply_buffer_bytes = unsent();
+  note_output();
   if (close || (closing_ && slots_.empty())) {
     slots_.clear();
     close_when_written();
@@ -367,7 +339,7 @@ void ClientConnection::hand_over() {
 void ClientConnection::transferred(std::uint64_t written) {
   with_transport_ -= std::min(with_transport_, written);
   hand_over();
-  session_.info().reply_buffer_bytes = unsent();
+  note_output();
   if (last_written_) {
     if (unsent() == 0)
       transport_.end();

@@ -6,12 +6,15 @@
 //
 // Bounded on both sides: a connection with too many commands in flight, or too many bytes that the client
 // does not take, is full, and its transport should bring no more until ClientTransport::room(). So is one
-// that waits for its turn because the replica has enough work (admission.hpp).
+// that waits for its turn because the replica has enough work (admission.hpp), and one that is
+// *held*: what its next command means or may do depends on the reply to its last.
 
 #include <caf/all.hpp>
 #include <chrono>
 #include <deque>
+#include <exception>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,6 +25,7 @@
 
 #include "actors/clients/admission.hpp"
 #include "actors/clients/client_requests.hpp"
+#include "actors/clients/connection_group.hpp"
 #include "actors/clients/redis_server.hpp"
 #include "actors/runtime/byte_queue.hpp"
 #include "messages/resp_parser.hpp"
@@ -29,7 +33,7 @@
 
 namespace kiwi {
 
-/// What all connections of a server share. IO thread only.
+/// What all connections of one ClientPort share. IO thread only.
 struct RedisShared {
   RedisOptions options;
   std::shared_ptr<ClientRegistry> registry = std::make_shared<ClientRegistry>();
@@ -38,6 +42,9 @@ struct RedisShared {
   Admission admission;
   /// Empty between two uses. Lent to who writes replies, so that all use the same memory.
   ByteQueue reply_buffer;
+  ConnectionGroup group{*this};
+  /// Messages and replies that subscribers have not taken.
+  std::uint64_t subscriber_output_bytes = 0;
 
   const ClientLimits& limits() const { return options.environment->config->limits(); }
 };
@@ -67,11 +74,13 @@ class ClientTransport {
   virtual void room() = 0;
   /// There is no room until the client takes replies. It may be unable to before it has written more.
   virtual void replies_wait() {}
+  /// The connection is blocked: it must hear of ClientConnection::peer_closed though nothing is read.
+  virtual void watch_for_close() {}
   /// Calls ClientConnection::give_up after this long.
   virtual void give_up_after(std::chrono::milliseconds limit) = 0;
   /// Closes what the client sees; end() follows.
   virtual void hang_up() = 0;
-  /// The connection is over.
+  /// The connection is over. Whatever ends a transport calls ClientConnection::leave.
   virtual void end() = 0;
 };
 
@@ -79,6 +88,8 @@ class ClientConnection {
  public:
   /// How long a client may take none of its replies where that costs the node something.
   static constexpr std::chrono::milliseconds kStallLimit{5000};
+  /// ClientCommand::slot of a request whose answer nobody waits for.
+  static constexpr std::uint64_t kNoSlot = ~std::uint64_t{0};
 
   /// `transport` must live as long.
   ClientConnection(ClientTransport& transport, std::shared_ptr<RedisShared> shared, ConnectionFacts facts);
@@ -103,13 +114,35 @@ class ClientConnection {
   /// No more reading; the answers on their way get the drain limit.
   void stop();
   void give_up();
+  /// It cannot go on after this exception.
+  void fail(const std::exception& cause);
+  /// The transport has ended: it waits for, watches and hears nothing any more. May add to
+  /// RedisShared::requests.
+  void leave();
+  /// The client sends nothing more. If it is blocked, it is taken for gone, as Redis takes it.
+  void peer_closed();
+
+  // --- For its ConnectionGroup, which calls pump() afterwards
+  /// Its turn has come for one of the keys that it is blocked on.
+  void attempt(std::size_t key);
+  /// Ends the wait with this reply, or by closing, unless an attempt in flight succeeds. False: it does not
+  /// wait.
+  bool unblock(std::optional<Reply> reply);
+  /// False: it has too much output already.
+  bool deliver(const Reply& message);
+  void counted(const Deliveries::Count& count);
+  void resume() { info().paused = false; }
 
   std::uint64_t id() const { return session_.id(); }
   ClientInfo& info() { return session_.info(); }
   bool full() const;
   /// Full of replies that the client has not taken.
   bool replies_wait() const { return !closing_ && unsent() >= shared_->options.max_unsent_bytes; }
-  bool waits_for_node() const { return !slots_.empty() || waits_for_turn(); }
+  bool waits_for_node() const {
+    return !slots_.empty() || waits_for_turn() || session_.info().paused || session_.info().subscribed();
+  }
+  /// It is blocked, and nothing has ended the wait yet.
+  bool waits_for_keys() const { return blocked_ != nullptr && !blocked_->ending; }
   bool waits_for_turn() const { return ticket_ != 0; }
   /// Nothing more is read or taken; ends when everything is written.
   bool closing() const { return closing_; }
@@ -119,6 +152,7 @@ class ClientConnection {
   struct Slot {
     bool done = false;
     bool close = false;
+    bool silent = false;  // its reply is not written
     RespVersion version = RespVersion::resp2;
     std::uint16_t key_slot = 0;
     std::uint64_t weight = 0;  // what Admission was charged
@@ -128,23 +162,96 @@ class ClientConnection {
   /// On what terms commands are taken from the parser.
   enum class Terms { charged, exempt, refused };
 
+  struct Blocked {
+    BlockingCommand command;
+    CommandMode mode = CommandMode::write;
+    std::uint64_t slot = 0;
+    Waiters::Ticket ticket = 0;
+    bool ending = false;
+    std::optional<Reply> last_reply = {};  // see unblock()
+  };
+
+  /// The reply to an EXEC, while some of its elements are missing.
+  struct Assembly {
+    Reply reply;
+    std::size_t missing = 0;
+    std::uint64_t bytes = 0;  // of those that have come since
+  };
+  /// One of these elements.
+  struct Part {
+    std::uint64_t slot = 0;
+    std::size_t position = 0;
+  };
+
+  /// One command of up to this weight, with none before or behind it, waits for no turn: a health check, an
+  /// operator, a client that does not pipeline. The limit of clients bounds these.
+  static constexpr std::uint64_t kExemptWeight = 4 << 10;
+  static std::uint64_t admission_weight(const RedisCommand& command);
+
   /// Nothing: it waits for its turn now.
   std::optional<Terms> ask_admission(const RedisCommand& first);
+  /// True: the command waits for the end of CLIENT PAUSE now.
+  bool pauses_at(const RedisCommand& command);
   void take_commands();
-  void execute(const RedisCommand& command, Terms terms);
-  void close_on_http();
+  std::uint64_t add_slot(bool silent);
+  /// Null: it is written, or given up.
+  Slot* find_slot(std::uint64_t slot);
+  /// No command is taken until this slot is done.
+  void hold_until(std::uint64_t slot) { held_by_ = slot; }
+  /// False: it is refused, and the slot is done.
+  bool send(std::uint64_t slot, const RedisCommand& request, const SubmitCommand& route, Terms terms);
   void charge(Slot& slot, const RedisCommand& command);
+  void release(Slot& slot);
   void submit();
+  void log_failure(const std::exception& cause) const;
+
+  // --- connection_steps.cpp
+  void take_step(std::uint64_t slot, const RedisCommand& command, Step& step, Terms terms);
+  /// These two say whether the step was one of theirs.
+  bool take_request_step(std::uint64_t slot, const RedisCommand& command, Step& step, Terms terms);
+  bool take_control_step(std::uint64_t slot, Step& step);
+  void take_node_step(std::uint64_t slot, const RedisCommand& command, const Step& step);
+  /// Sends the request, and calls `then` in the place of answering, unless the answer is an error.
+  void send_then(std::uint64_t slot, const RedisCommand& request, const SubmitCommand& route, Terms terms,
+                 std::function<void(const Answer&)> then);
+  void shut_down(std::uint64_t slot);
+  void close_on_http();
   template <class Expected, class MakeReply>
   void ask(const ReplicaQuestion& question, std::uint64_t slot, MakeReply make_reply);
   void ask_node(const RedisCommand& command, std::uint64_t slot, RespVersion version, NeedStatus need);
   ProcessFigures process_figures(NeedStatus need) const;
   void make_snapshot(std::uint64_t slot);
   void init_cluster(std::uint64_t slot);
+
+  // --- connection_exec.cpp
+  void exec(std::uint64_t slot, ExecTransaction step, Terms terms);
+  /// `replies`: those of the state machine, from the entry at `index`.
+  void complete_exec(std::uint64_t slot, Reply replies, const ExecSequel& sequel, Index index);
+  void fill_part(Part part, Reply reply);
+  void count_receivers(std::uint64_t slot, const Publication& publication, Index index);
+  void end_watcher(const std::string& watcher);
+
+  // --- connection_blocking.cpp
+  void block(std::uint64_t slot, Block step, Terms terms);
+  void attempt_answered(Answer& answer);
+  /// As unblock() was told. Requires that no attempt is in flight.
+  void end_wait();
+  void end_blocking(Reply reply);
+
+  // --- connection_pubsub.cpp
+  void subscribe(std::uint64_t slot, Subscribe step, Terms terms);
+  void confirm(std::uint64_t slot, const Confirm& step);
+  void push(std::uint64_t before_slot, const Reply& reply);
+  /// Those that come before the first slot.
+  void write_pushes();
+  void note_output();
+
+  // --- Replies
   void fill(std::uint64_t slot, Reply reply, bool close = false);
-  void refuse(std::uint64_t slot, AnswerKind kind, const NodeAddress& leader);
+  /// The answer is the reply of its slot, or says why there is none.
+  void pass_on(Answer& answer);
+  Reply refusal_at(std::uint64_t slot, AnswerKind kind, const NodeAddress& leader);
   void count_error(const Reply& reply);
-  Reply refusal_of(std::uint64_t slot, const caf::error& error);
   /// Writes what is next in order.
   void write_ready();
   void close_when_written();
@@ -160,6 +267,16 @@ class ClientConnection {
 
   std::deque<Slot> slots_;
   std::uint64_t first_slot_ = 0;
+  std::uint64_t held_by_ = kNoSlot;
+  std::unique_ptr<Blocked> blocked_;
+  // What few slots have, by slot:
+  std::map<std::uint64_t, std::function<void(Answer&)>> sequels_;  // take its answer
+  std::map<std::uint64_t, Assembly> assemblies_;
+  std::map<std::uint64_t, Part> parts_;          // its reply goes there
+  std::map<std::uint64_t, std::string> pushes_;  // written before its reply; the next slot may have some, too
+  std::uint64_t push_bytes_ = 0;
+  std::uint64_t counted_output_ = 0;  // its share of RedisShared::subscriber_output_bytes
+
   ByteQueue out_;                              // replies that the transport does not have yet
   std::uint64_t with_transport_ = 0;           // given to it, not yet taken by the socket
   std::uint64_t reply_estimate_ = 512 * 1024;  // of large replies, decaying: bounds what is asked for at once

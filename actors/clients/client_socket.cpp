@@ -49,6 +49,8 @@ std::uint32_t ClientSocket::wanted_events() const {
     events |= EPOLLOUT;
   if (!input_over_ && (!full || (connection_.replies_wait() && !overflows())))
     events |= EPOLLIN;
+  if (connection_.waits_for_keys())
+    events |= EPOLLRDHUP;
   return events;
 }
 
@@ -58,6 +60,8 @@ void ClientSocket::ready(std::uint32_t events, std::span<char> buffer) {
   const bool readable = (events & EPOLLIN) != 0 && !input_over_;
   if (!broken && (events & EPOLLOUT) != 0 && !unsent_.empty())
     write_on();
+  if (!broken && (events & EPOLLRDHUP) != 0)
+    connection_.peer_closed();
   if (ended_)
     return;
   const bool was_full = connection_.full();
@@ -173,6 +177,7 @@ void ClientSocket::end() {
   int reads = 0;
   while (::recv(socket_.fd(), ignored, sizeof ignored, MSG_DONTWAIT) > 0 && ++reads < kMostReads) {
   }
+  connection_.leave();
   host_.ended(connection_.id());
 }
 

@@ -81,6 +81,7 @@ class ClientSocket final : public ClientTransport {
   std::size_t write(std::string_view bytes) override;
   void room() override;
   void replies_wait() override { room(); }
+  void watch_for_close() override { room(); }
   void give_up_after(std::chrono::milliseconds limit) override {
     host_.give_up_after(connection_.id(), limit);
   }

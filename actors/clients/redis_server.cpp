@@ -47,9 +47,13 @@ struct CheckBacklogs {};
 
 struct CheckIdle {};
 
-using ServerImpl = ClientPort::extend<caf::reacts_to<GiveUpClient>, caf::reacts_to<caf::open_atom>,
-                                      caf::reacts_to<caf::close_atom>, caf::reacts_to<CheckQueue>,
-                                      caf::reacts_to<CheckBacklogs>, caf::reacts_to<CheckIdle>>;
+/// See ConnectionGroup::timer_to_set.
+struct GroupTimer {};
+
+using ServerImpl =
+    ClientPort::extend<caf::reacts_to<GiveUpClient>, caf::reacts_to<caf::open_atom>,
+                       caf::reacts_to<caf::close_atom>, caf::reacts_to<CheckQueue>,
+                       caf::reacts_to<CheckBacklogs>, caf::reacts_to<CheckIdle>, caf::reacts_to<GroupTimer>>;
 
 }  // namespace
 }  // namespace kiwi
@@ -58,6 +62,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::GiveUpClient)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::CheckQueue)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::CheckBacklogs)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::CheckIdle)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::GroupTimer)
 
 namespace kiwi {
 
@@ -112,13 +117,7 @@ struct ServerState : ClientHost {
 
   void answered(Answers& m) {
     begin_turn();
-    for (auto& answer : m.answers) {
-      with_client(answer.client, [&](ClientSocket& c) { c.connection().answered(answer); });
-      if (to_pump.empty() || to_pump.back() != answer.client)
-        to_pump.push_back(answer.client);
-    }
-    for (const auto client : to_pump) with_client(client, [](ClientSocket& c) { c.connection().pump(); });
-    to_pump.clear();
+    shared->group.answered(m, turn_ms);
     if (m.sent_us != 0 && shared->options.stages)
       shared->options.stages->record_since(Stage::reply, m.sent_us);
     // Who has its answer asks again, and the replica waits for that, so that they all go together.
@@ -158,7 +157,10 @@ struct ServerState : ClientHost {
 
   void end_turn() {
     admit();
+    shared->group.settle(turn_ms);
     submit();
+    if (const auto delay = shared->group.timer_to_set(turn_ms))
+      self->delayed_send(self, *delay, GroupTimer{});
     for (const auto client : gone) clients.erase(client);
     gone.clear();
     if (shared->limits().idle_timeout_s != 0 && !std::exchange(idle_check_scheduled, true))
@@ -192,13 +194,20 @@ struct ServerState : ClientHost {
     end_turn();
   }
 
+  void timer_fired() {
+    begin_turn();
+    shared->group.timer_fired();
+    end_turn();
+  }
+
   void submit() {
     auto& requests = shared->requests;
-    if (!std::exchange(follows_up, false) && requests.empty())
+    const bool listened = std::exchange(listens, shared->group.listens());
+    if (!std::exchange(follows_up, false) && requests.empty() && listened == listens)
       return;
     const auto now_us = shared->options.stages && !requests.empty() ? shared->options.stages->now() : 0;
     self->send(shared->options.replica,
-               Submit{caf::actor_cast<ClientPort>(self), requests.take(), now_us, true});
+               Submit{caf::actor_cast<ClientPort>(self), requests.take(), now_us, true, listens});
   }
 
   /// A client that cannot go on, for want of memory say, harms no other one.
@@ -210,9 +219,7 @@ struct ServerState : ClientHost {
     try {
       what(*found->second);
     } catch (const std::exception& e) {
-      if (shared->options.log)
-        shared->options.log->error("event=client_failed client={} cause=\"{}\"", client, e.what());
-      found->second->end();
+      found->second->connection().fail(e);
     }
   }
 
@@ -369,13 +376,13 @@ struct ServerState : ClientHost {
   std::optional<Listener> door;
   std::unordered_map<std::uint64_t, std::unique_ptr<ClientSocket>> clients;  // by id; never iterated
   std::vector<std::uint64_t> gone;                                           // go at the end of the turn
-  std::vector<std::uint64_t> to_pump;
   std::uint64_t turn_ms = 0;
   std::uint64_t read_before = 0;     // bytes of all clients, before the last look
   std::uint64_t admitted_bytes = 0;  // taken from the queue since the IO loop looked at other sockets
   bool check_scheduled = false;      // a CheckQueue is on its way
   bool going_on = false;             // one with `at_once` is
   bool follows_up = false;           // the replica waits for the next Submit
+  bool listens = false;              // as the last Submit said
   bool backlog_check_scheduled = false;
   bool idle_check_scheduled = false;
   bool stopping = false;
@@ -394,6 +401,7 @@ ServerImpl::behavior_type redis_server(ServerState::Self self, std::shared_ptr<R
       [state](const CheckQueue& m) { state->check_queue(m); },
       [state](CheckBacklogs) { state->check_backlogs(); },
       [state](CheckIdle) { state->check_idle(); },
+      [state](GroupTimer) { state->timer_fired(); },
       [self](caf::close_atom) { self->quit(); },
   };
 }

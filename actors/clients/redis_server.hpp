@@ -41,6 +41,8 @@ struct RedisOptions {
   std::function<ProcessFigures()> process;
   /// The one that is dear to get, so it is asked for only when it is shown. Empty: as `process` says.
   std::function<std::uint64_t()> allocated_bytes;
+  /// For SHUTDOWN: begins a graceful shutdown of the node. Empty: clients cannot.
+  std::function<void()> shut_down;
   std::shared_ptr<StageTimes> stages;  // null: nothing is measured
 };
 

@@ -15,17 +15,30 @@ constexpr double kAtOnce = 0.7;
 constexpr double kAllOfIt = 0.8;
 constexpr std::size_t kSocketBuffer = 64u << 10;
 
+/// Each connection is a ClientPort, so it shares only the node's clients and settings. Its run id makes the
+/// names of its watchers unique in the world.
+std::shared_ptr<RedisShared> own_port(const RedisShared& node, ConnectionId connection) {
+  auto environment = std::make_shared<ServerEnvironment>(*node.options.environment);
+  const auto number = std::to_string(connection);
+  environment->run_id.replace(environment->run_id.size() - number.size(), number.size(), number);
+  auto port = std::make_shared<RedisShared>();
+  port->options = node.options;
+  port->options.environment = std::move(environment);
+  port->registry = node.registry;
+  return port;
+}
+
 struct SimClient : ClientTransport {
   using Self = caf::stateful_actor<SimClient>*;
   static constexpr const char* name = "client";
 
   explicit SimClient(Self actor) : self(actor) {}
 
-  void start(ConnectionId number, ClientWire* world, std::shared_ptr<RedisShared> with, ChanceStream how) {
+  void start(ConnectionId number, ClientWire* world, const RedisShared& node, ChanceStream how) {
     id = number;
     chance = how;
     wire = world;
-    shared = std::move(with);
+    shared = own_port(node, id);
     ConnectionFacts facts;
     facts.address = "10.1.0.1:" + std::to_string(10'000 + id % 50'000);
     facts.local_address = shared->options.bind_address + ":" + std::to_string(shared->options.port);
@@ -40,6 +53,15 @@ struct SimClient : ClientTransport {
       connection->received(bytes);
   }
 
+  /// After each message, as the Redis server does.
+  void end_turn() {
+    shared->group.settle(now_ms());
+    if (!shared->requests.empty() || listens != shared->group.listens())
+      submit();
+    if (const auto delay = shared->group.timer_to_set(now_ms()))
+      self->delayed_send(self, *delay, caf::update_atom_v);
+  }
+
   // --- ClientTransport
   std::uint64_t now_ms() const override {
     auto now = self->clock().now().time_since_epoch();
@@ -48,10 +70,16 @@ struct SimClient : ClientTransport {
   void submit() override {
     auto commands = shared->requests.take();
     wire->submitted(id, commands);
-    self->send(shared->options.replica, Submit{caf::actor_cast<ClientPort>(self), std::move(commands)});
+    listens = shared->group.listens();
+    self->send(shared->options.replica,
+               Submit{caf::actor_cast<ClientPort>(self), std::move(commands), 0, false, listens});
   }
   void ask(const ReplicaQuestion& question, std::function<void(const ReplicaAnswer&)> done) override {
-    ask_replica(self, shared->options.replica, question, std::move(done));
+    ask_replica(self, shared->options.replica, question,
+                [this, done = std::move(done)](const ReplicaAnswer& answer) {
+                  done(answer);
+                  end_turn();
+                });
   }
   std::string render(const caf::error& error) const override { return self->system().render(error); }
   std::size_t write(std::string_view bytes) override {
@@ -82,6 +110,10 @@ struct SimClient : ClientTransport {
   void hang_up() override {}
   void end() override {
     wire->ended(id);
+    quit();
+  }
+  void quit() {
+    connection->leave();
     self->quit();
   }
   void read_on() {
@@ -100,24 +132,47 @@ struct SimClient : ClientTransport {
   std::uint64_t at_once = 0;  // of these, what write() has said to have left
   std::string waiting;
   bool reading_on = false;
+  bool listens = false;  // as the last Submit said
 };
 
 caf::behavior sim_client(SimClient::Self self, ConnectionId id, ClientWire* wire,
-                         std::shared_ptr<RedisShared> shared, ChanceStream chance) {
+                         const std::shared_ptr<RedisShared>& shared, ChanceStream chance) {
   auto* state = &self->state;
-  self->set_exit_handler([state](const caf::exit_msg&) { state->connection->stop(); });
-  state->start(id, wire, std::move(shared), chance);
+  self->set_exit_handler([state](const caf::exit_msg&) {
+    state->connection->stop();
+    state->end_turn();
+  });
+  state->start(id, wire, *shared, chance);
   return {
-      [state](const ClientBytes& m) { state->received(m.bytes); },
-      [state](const ClientTook& m) { state->took(m.bytes); },
+      [state](const ClientBytes& m) {
+        state->received(m.bytes);
+        state->end_turn();
+      },
+      [state](const ClientTook& m) {
+        state->took(m.bytes);
+        state->end_turn();
+      },
       [state](Answers& m) {
         state->wire->answered(state->id, m);
-        for (auto& answer : m.answers) state->connection->answered(answer);
-        state->connection->pump();
+        state->shared->group.answered(m, state->now_ms());
+        state->end_turn();
       },
-      [state](caf::tick_atom) { state->read_on(); },
-      [state](caf::timeout_atom) { state->connection->give_up(); },
-      [self](caf::close_atom) { self->quit(); },
+      [state](caf::tick_atom) {
+        state->read_on();
+        state->end_turn();
+      },
+      [state](caf::update_atom) {
+        state->shared->group.timer_fired();
+        state->end_turn();
+      },
+      [state](caf::timeout_atom) {
+        state->connection->give_up();
+        state->end_turn();
+      },
+      [state](caf::close_atom) {
+        state->quit();
+        state->end_turn();
+      },
   };
 }
 

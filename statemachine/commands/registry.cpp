@@ -8,6 +8,7 @@
 #include "statemachine/commands/command_rows_connection.hpp"
 #include "statemachine/commands/command_rows_node.hpp"
 #include "statemachine/commands/command_rows_sentinel.hpp"
+#include "statemachine/commands/command_rows_session.hpp"
 #include "statemachine/commands/command_table.hpp"
 #include "statemachine/commands/common/command_groups.hpp"
 #include "statemachine/commands/common/text.hpp"
@@ -22,6 +23,8 @@ struct Group {
 
 std::vector<CommandSpec> declared_commands() {
   const Group groups[] = {
+      {command_rows::kTransactions},
+      {command_rows::kSubscriptions},
       {command_rows::kConnection},
       {command_rows::kNode},
       {command_rows::kSentinel},
@@ -150,6 +153,7 @@ std::span<const CommandSpec> subcommands_of(std::string_view container) {
       {"memory", memory_subcommands()},
       {"function", function_subcommands()},
       {"object", object_subcommands()},
+      {"pubsub", command_rows::kPubsubSubcommands},
       {"raft.cluster", command_rows::kRaftClusterSubcommands},
       {"raft.digest", command_rows::kRaftDigestSubcommands},
       {"raft.node", command_rows::kRaftNodeSubcommands},

@@ -48,6 +48,7 @@ TESTS = [
     Test("key_sizes", 120),
     Test("readonly", 60),
     Test("scripts", 600),
+    Test("any_node_clients", 240),
     Test("deadlines", 120),
     Test("redirect", 180, in_quick=False),
     Test("redirect_ioredis", 300, in_quick=False),

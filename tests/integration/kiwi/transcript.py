@@ -143,7 +143,7 @@ class _Player:
             connection.send_raw(unquote(step.rest))
             # As many replies as there are complete ones among the expected lines: one per line that is no
             # continuation of an aggregate.
-            replies = sum(1 for _, line in step.expected if not re.match(r"\s|[2-9]\d*[)#~] |\.\.\.", line))
+            replies = sum(1 for _, line in step.expected if not re.match(r"\s|[2-9]\d*[)#~>] |\.\.\.", line))
             return [line for _ in range(replies) for line in render(connection.read_reply(REPLY_TIMEOUT))]
         if step.verb == "closed":
             connection.wait_closed(REPLY_TIMEOUT)

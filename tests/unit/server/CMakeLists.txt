@@ -10,5 +10,6 @@ kiwi_test(server_test
     raft_commands_test.cpp
     refusal_test.cpp
     session_test.cpp
+    waiters_test.cpp
     words_test.cpp
   LINK kiwi::server)

@@ -52,7 +52,8 @@ TEST(ClientRegistry, ALineShowsEveryFieldInItsPlace) {
   EXPECT_EQ(
       client_line(info, 20'500),
       "id=11 addr=1.2.3.4:5 laddr=6.7.8.9:10 fd=12 name=n age=19 idle=5 flags=rce db=3 sub=0 psub=0 ssub=0 "
-      "multi=-1 qbuf=15 oll=16 omem=17 cmd=get user=default redir=-1 resp=3 lib-name= lib-ver=\n");
+      "multi=-1 qbuf=15 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=16 omem=17 tot-mem=32 "
+      "events=rw cmd=get user=default redir=-1 resp=3 lib-name= lib-ver=\n");
 }
 
 TEST(ClientRegistry, AClockThatStandsBehindGivesZeroAges) {

@@ -40,7 +40,9 @@ bool names_a_key(const std::vector<CommandArgument>& arguments) {
 
 TEST(CommandDocs, EveryRowHasAReadableNotation) {
   auto check = [](const CommandSpec& spec) {
-    EXPECT_EQ(has_keys(spec), names_a_key(parse_arguments(spec.arguments))) << full_name(spec);
+    const bool are_channels = spec.key_flags == "not_key";
+    EXPECT_EQ(has_keys(spec) && !are_channels, names_a_key(parse_arguments(spec.arguments)))
+        << full_name(spec);
   };
   for (const auto& spec : all_commands()) {
     check(spec);
