@@ -62,6 +62,8 @@ struct FullServer : Server {
     session->info().query_buffer_bytes = 1206;
     session->info().reply_buffer_bytes = 1207;
     session->info().waiting_replies = 1208;
+    session->info().blocked = true;
+    totals.subscriber_disconnections = 1209;
     status.instance = InstanceId(0x1301);
     status.cluster = ClusterId(0x1302);
     status.term = Term(1303);
@@ -137,6 +139,10 @@ struct FullServer : Server {
 
 TEST(Info, EveryFigureIsInItsPlace) {
   FullServer s;
+  s.session->subscribe({TopicKind::channel, command("a b").args}, Index());
+  s.session->subscribe({TopicKind::pattern, command("a b c").args}, Index());
+  s.session->subscribe({TopicKind::shard_channel, command("a b c d").args}, Index());
+  s.session->info().version = RespVersion::resp3;  // a subscriber may send INFO only in RESP3
   const Fields expected = {
       {"redis_version", "7.0.15"},
       {"kiwi_version", "0.1.0"},
@@ -157,6 +163,8 @@ TEST(Info, EveryFigureIsInItsPlace) {
       {"client_recent_max_input_buffer", "1206"},
       {"client_recent_max_output_buffer", "1207"},
       {"commands_in_flight", "1208"},
+      {"blocked_clients", "1"},
+      {"pubsub_clients", "1"},
       {"used_memory", "1104"},
       {"used_memory_rss", "1105"},
       {"used_memory_rss_peak", "1106"},
@@ -180,6 +188,10 @@ TEST(Info, EveryFigureIsInItsPlace) {
       {"client_query_buffer_limit_disconnections", "1294"},
       {"total_error_replies", "1202"},
       {"protocol_errors", "1205"},
+      {"pubsub_channels", "2"},
+      {"pubsub_patterns", "3"},
+      {"pubsubshard_channels", "4"},
+      {"pubsub_disconnections", "1209"},
       {"log_lines_dropped", "1113"},
       {"log_lines_suppressed", "1114"},
       {"expired_keys", "1603"},

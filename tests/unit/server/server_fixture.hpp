@@ -110,13 +110,15 @@ class Server {
   Step step(const RedisCommand& c) { return session->handle(c, now_ms); }
   Step step(std::string_view line) { return step(command(line)); }
 
-  /// The whole way of a command that needs no actor but for the node's status.
+  /// The whole way of a command that needs no actor but for the node's status or a replicated setting.
   Reply reply(const RedisCommand& c) {
     const auto made = step(c);
     if (const auto* now = std::get_if<ReplyNow>(&made))
       return now->reply;
     if (std::holds_alternative<NeedStatus>(made))
       return session->answer(c, session->version(), status, process);
+    if (std::holds_alternative<ReplicateConfig>(made))
+      return session->set_config(c);
     ADD_FAILURE() << "this command goes to an actor";
     return {};
   }
