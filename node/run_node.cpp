@@ -131,6 +131,7 @@ ReplicaOptions replica_options(const NodeOptions& o, std::shared_ptr<spdlog::log
   r.prompt_log = true;
   r.on_background_thread = [nice = o.background_nice] { lower_own_priority(nice); };
   r.forward = o.follower_mode == "forward";
+  r.master_name = o.sentinel_master_name;
   r.raft.lease = o.read_mode == "lease";
   r.unix_clock_ms = unix_clock_ms;
   r.steady_clock_us = steady_clock_us;

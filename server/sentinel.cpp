@@ -1,5 +1,6 @@
 #include "server/sentinel.hpp"
 
+#include <limits>
 #include <string>
 #include <utility>
 #include <vector>
@@ -129,6 +130,16 @@ Reply role_reply(const NodeStatus& status, const ServerEnvironment& environment)
     return Reply::array({word("slave"), word(""), Reply::of(0), word("connect"), Reply::of(-1)});
   return Reply::array({word("slave"), word(leader->address.host), Reply::of(leader->address.redis_port),
                        word(status.caught_up ? "connected" : "sync"), offset(status.applied)});
+}
+
+PublishedMessage switch_master_message(const std::string& master_name, const NodeAddress& from,
+                                       const NodeAddress& to) {
+  const auto words = [](const NodeAddress& at) {
+    return " " + at.host + " " + std::to_string(at.redis_port);
+  };
+  return {.index = Index(std::numeric_limits<std::uint64_t>::max()),
+          .channel = Bytes::copy_of("+switch-master"),
+          .payload = Bytes::copy_of(master_name + words(from) + words(to))};
 }
 
 }  // namespace kiwi

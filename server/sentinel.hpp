@@ -6,9 +6,12 @@
 // Without a leader the node monitors nothing: MASTERS is empty and the address is null. Every Sentinel client
 // then asks its next sentinel, while an error would make redis-py give up.
 
+#include <string>
 #include <string_view>
 
+#include "messages/apply_effects.hpp"
 #include "messages/client.hpp"
+#include "messages/membership.hpp"
 #include "messages/reply.hpp"
 
 namespace kiwi {
@@ -22,5 +25,9 @@ Reply sentinel_reply(std::string_view subcommand, const RedisCommand& command, c
 
 /// ROLE, by which a Sentinel client verifies the node that it was sent to. Offsets are log indexes.
 Reply role_reply(const NodeStatus& status, const ServerEnvironment& environment);
+
+/// For this node's own subscribers. It belongs to no log entry, and counts as later than every subscription.
+PublishedMessage switch_master_message(const std::string& master_name, const NodeAddress& from,
+                                       const NodeAddress& to);
 
 }  // namespace kiwi

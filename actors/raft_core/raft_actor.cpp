@@ -12,6 +12,7 @@
 #include "messages/assert.hpp"
 #include "messages/codec.hpp"
 #include "messages/fault_points.hpp"
+#include "server/sentinel.hpp"
 
 namespace kiwi {
 
@@ -322,6 +323,18 @@ void RaftState::role_changed() {
   last_term = core->term();
   last_leader = core->leader();
   follow_membership();
+  announce_leader();
+}
+
+void RaftState::announce_leader() {
+  const auto leader = leader_address();
+  if (leader.redis_port == 0 || options.master_name.empty())
+    return;
+  if (const auto old = std::exchange(announced_leader, leader); old.redis_port != 0 && old != leader) {
+    ApplyEffects effects;
+    effects.messages.push_back(switch_master_message(options.master_name, old, leader));
+    tell_listeners(effects);
+  }
 }
 
 void RaftState::membership_changed() {

@@ -167,6 +167,7 @@ struct RaftState {
   void apply(std::vector<Entry> entries, std::vector<ReadsBetween> reads);
   void applied(Applied& result);
   void role_changed();
+  void announce_leader();
   void membership_changed();
   /// False: the log has a feature level that this binary does not support, and the replica stops.
   bool supports_level();
@@ -366,6 +367,7 @@ struct RaftState {
   std::uint64_t led_until_tick = 0;  // 0: never led
   Term last_term;
   NodeId last_leader;
+  NodeAddress announced_leader;  // port 0: none was known yet
 
   /// In index order. Invariant: holds only proposals made while this node led in `Waiting::term`.
   std::deque<Waiting> waiting;

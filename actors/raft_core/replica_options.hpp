@@ -49,6 +49,8 @@ struct ReplicaOptions {
   bool prompt_log = false;
   /// From feature level 3 on, this node serves clients whoever leads, instead of redirecting them.
   bool forward = false;
+  /// Under this name subscribers are told of a new leader, as by a Redis Sentinel. Empty: they are not told.
+  std::string master_name;
   /// A client that waits longer than this is told that the outcome is unknown.
   std::uint32_t request_timeout_ms = 5000;
   /// Most bytes of snapshots sent in a second, to all peers together; 0: no limit.

@@ -1,9 +1,11 @@
-"""What a node tells clients that look for the leader: CLUSTER, SENTINEL, ROLE, and --cluster-enabled no."""
+"""What a node tells clients that look for the leader: CLUSTER, SENTINEL, ROLE, +switch-master, standalone mode."""
+import contextlib
+
 import redis
 
 from kiwi import resp
 from kiwi.check import eventually, expect, expect_equal, run, run_cases
-from kiwi.cluster import Cluster
+from kiwi.cluster import Cluster, Node
 
 FORWARD = ["--follower-mode", "forward"]
 
@@ -71,6 +73,21 @@ def sentinels_name_the_leader(_options):
                      (b"master", followers), "ROLE of the leader")
 
 
+def subscribers_hear_of_each_new_leader(_options):
+    with Cluster(3) as cluster, contextlib.ExitStack() as stack:
+        subscribers = {node: stack.enter_context(node.connect(30.0)) for node in cluster.nodes}
+        old = cluster.wait_leader()
+        for connection in subscribers.values():
+            expect_equal(connection.call("SUBSCRIBE", "+switch-master"), [b"subscribe", b"+switch-master", 1], "reply")
+        for fault in (lambda: old.call("RAFT.TRANSFER_LEADER"), lambda: old.kill9()):
+            fault()
+            new = eventually(20.0, "a new leader", lambda: cluster.find_leader([n for n in cluster.nodes if n != old]))
+            text = f"mymaster 127.0.0.1 {old.redis_port} 127.0.0.1 {new.redis_port}".encode()
+            for node in filter(Node.running, cluster.nodes):
+                expect_equal(subscribers[node].read_reply(), [b"message", b"+switch-master", text], f"node {node.id}")
+            old = new
+
+
 def a_minority_names_no_master(_options):
     with Cluster(3) as cluster:
         last = cluster.followers()[0]
@@ -107,4 +124,5 @@ def followers_describe_themselves(_options):
 
 if __name__ == "__main__":
     run(lambda options: run_cases(options, [cluster_commands_agree_through_an_election, sentinels_name_the_leader,
-                                            a_minority_names_no_master, followers_describe_themselves]))
+                                            subscribers_hear_of_each_new_leader, a_minority_names_no_master,
+                                            followers_describe_themselves]))
