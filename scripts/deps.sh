@@ -4,6 +4,7 @@
 #
 #   scripts/deps.sh            install what is missing
 #   scripts/deps.sh --bench    those of scripts/bench.sh, too
+#   scripts/deps.sh --clients  the clients and job queues of the full test suite, too
 #   scripts/deps.sh --list     print the package names
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -14,18 +15,24 @@ packages=(
   liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libssl-dev
   libgtest-dev libgmock-dev googletest libbenchmark-dev
   clang-format clang-tidy clang flake8 mypy shellcheck
-  redis-server redis-tools python3 python3-redis
+  redis-server redis-tools python3 python3-redis python3-celery
 )
 
 if [ "${1:-}" = --bench ]; then
   packages+=(etcd-server etcd-client nghttp2-client python3-matplotlib)
   shift
 fi
+if [ "${1:-}" = --clients ]; then
+  packages+=(python3-rq ruby-redis ruby-sidekiq php-cli php-redis)
+  # The tests fetch their JavaScript packages. Debian's npm conflicts with a Node.js that brings its own.
+  command -v npm >/dev/null || packages+=(nodejs npm)
+  shift
+fi
 if [ "${1:-}" = --list ]; then
   printf '%s\n' "${packages[@]}"
   exit 0
 fi
-[ $# -eq 0 ] || fail "unknown argument '$1' (known: --bench, --list)"
+[ $# -eq 0 ] || fail "unknown argument '$1' (known: --bench, --clients, --list)"
 command -v apt-get >/dev/null || fail "this script installs with apt-get; elsewhere, see 'scripts/deps.sh --list'"
 
 missing=()

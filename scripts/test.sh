@@ -20,7 +20,7 @@ for argument in "$@"; do
   esac
 done
 
-"$root/scripts/deps.sh"
+"$root/scripts/deps.sh" ${full[0]:+--clients}
 "$root/scripts/build.sh" Release
 results="$build/test-results"
 rm -rf "$results" && mkdir -p "$results"
