@@ -5,14 +5,16 @@ shellcheck for shell, and mypy --strict for Python outside tests/.
 
 clang-tidy's static analyzer runs in its shallow mode, which inlines only small functions. --deep takes three times as long.
 
-Exit code 1 when a linter objects. clang-tidy takes seconds a file, so a pass is remembered in
+Exit code 1 when a linter objects. clang-tidy takes up to a minute a folder, so a pass is remembered in
 $XDG_CACHE_HOME/kiwi-lint under a hash of the preprocessed source, the configuration and clang-tidy's version.
 """
 import concurrent.futures
 import hashlib
 import os
+import re
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -36,14 +38,24 @@ def objections(command: list[str]) -> str:
     return "" if result.returncode == 0 else result.stdout.decode(errors="replace") or f"{command[0]} failed\n"
 
 
-def clang_tidy(path: str) -> str:
-    flags = CXX_FLAGS + (["-DKIWI_FAULT_BUILD"] if path.startswith(("lab/", "tests/unit/lab/", "node/fault/")) else [])
-    inputs = [run(["clang-tidy", "--version"]).stdout, Path(".clang-tidy").read_bytes(), Path(path).read_bytes(),
-              run(["clang++", "-E", "-P", *flags, path]).stdout, ANALYZER[-1].encode()]
-    passed = CACHE / hashlib.sha256(b"\0".join(inputs)).hexdigest()
-    if passed.exists():
-        return ""
-    found = objections(["clang-tidy", "--quiet", path, "--", *flags, *ANALYZER])
+def clang_tidy(paths: list[str]) -> str:
+    """Files of one folder, as one source: most of the time goes into the headers that they share."""
+    fault = paths[0].startswith(("lab/", "tests/unit/lab/", "node/fault/"))
+    flags = CXX_FLAGS + (["-DKIWI_FAULT_BUILD"] if fault else [])
+    with tempfile.TemporaryDirectory() as folder:
+        # Under this name the analyzer treats the included sources as the main file.
+        joined = Path(folder, "UnifiedSource.cpp")
+        joined.write_text("".join(f'#include "{path}"  // NOLINT\n' for path in paths), encoding="utf-8")
+        inputs = [run(["clang-tidy", "--version"]).stdout, Path(".clang-tidy").read_bytes(), ANALYZER[-1].encode(),
+                  run(["clang++", "-E", "-P", *flags, str(joined)]).stdout, *(Path(path).read_bytes() for path in paths)]
+        passed = CACHE / hashlib.sha256(b"\0".join(inputs)).hexdigest()
+        if passed.exists():
+            return ""
+        shown = "^([.]/)?(" + "|".join(map(re.escape, paths)) + ")$"
+        found = objections(["clang-tidy", "--quiet", "--config-file=.clang-tidy", f"--header-filter={shown}", str(joined),
+                            "--", *flags, *ANALYZER])
+    if "clang-diagnostic-error" in found and len(paths) > 1:  # two of them have the same local name
+        found = clang_tidy(paths[::2]) + clang_tidy(paths[1::2])
     if not found:
         CACHE.mkdir(parents=True, exist_ok=True)
         passed.touch()
@@ -71,8 +83,11 @@ def main() -> int:
                            (["shellcheck", "--external-sources"], [path for path in files if is_shell(path)])):
         if paths:
             found.append(objections(command + paths))
+    folders: dict[str, list[str]] = {}
+    for path in sorted(path for path in files if path.endswith((".cpp", ".hpp"))):
+        folders.setdefault(os.path.dirname(path), []).append(path)
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        found += pool.map(clang_tidy, [path for path in files if path.endswith((".cpp", ".hpp"))])
+        found += pool.map(clang_tidy, folders.values())
     print("".join(found), end="")
     return 1 if any(found) else 0
 
