@@ -1,6 +1,6 @@
 """Speed of the data types, by redis-benchmark with 50 connections. Prints Markdown.
 
-    data_types.py rates [--rounds N] [--before KIWI_NODE]   three nodes beside one Redis that syncs every write, in turns
+    data_types.py rates [--rounds N] [--before KIWI_NODE]   three nodes beside one Redis that syncs, in turns
     data_types.py large [--elements N]                      one node with --cache 256MiB: commands on huge collections
     data_types.py queues [--operations N]                   the same node: do queues slow down?
 """
@@ -12,15 +12,15 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "tests", "integration"))
-from kiwi.cluster import Cluster, Node  # noqa: E402
-from kiwi.redis_reference import RedisReference  # noqa: E402
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "tests", "integration"))
+from kiwi.cluster import Cluster, Node  # type: ignore[import]  # noqa: E402
+from kiwi.redis_reference import RedisReference  # type: ignore[import]  # noqa: E402
 
 RANDOM = "__rand_int__"
 VALUE = "v" * 100
 STRINGS = [f"SET key:{RANDOM} {VALUE}", f"GET key:{RANDOM}"]
-OTHERS = [f"HSET hash {RANDOM} {VALUE}", f"HGET hash {RANDOM}", f"RPUSH list {VALUE}", "LPOP list", f"SADD set {RANDOM}",
-          f"ZADD zset {RANDOM} m{RANDOM}", f"ZRANK zset m{RANDOM}", f"XADD stream * field {VALUE}"]
+OTHERS = [f"HSET hash {RANDOM} {VALUE}", f"HGET hash {RANDOM}", f"RPUSH list {VALUE}", "LPOP list",
+          f"SADD set {RANDOM}", f"ZADD zset {RANDOM} m{RANDOM}", f"ZRANK zset m{RANDOM}", f"XADD stream * field {VALUE}"]
 SCRIPT = "return redis.call('incr', KEYS[1])"
 BATCH = 1000
 # The pipelines that fill a collection hold many seconds of work.
@@ -29,8 +29,8 @@ ONE_NODE = ["--cache", "256MiB", "--request-timeout-ms", "300000"]
 
 def benchmark(port: int, command: str, requests: int, keys: int = 100_000, clients: int = 50) -> tuple[float, float]:
     """Requests per second, and their median latency in milliseconds."""
-    output = subprocess.run(["redis-benchmark", "-p", str(port), "-n", str(requests), "-r", str(keys), "-c", str(clients),
-                             "--csv", *command.split()], capture_output=True, text=True, check=True).stdout
+    output = subprocess.run(["redis-benchmark", "-p", str(port), "-n", str(requests), "-r", str(keys), "--csv",
+                             "-c", str(clients), *command.split()], capture_output=True, text=True, check=True).stdout
     fields = output.splitlines()[-1].replace('"', "").split(",")
     return float(fields[1]), float(fields[4])
 
@@ -55,7 +55,8 @@ def rates(options: argparse.Namespace) -> None:
         print("| command | server | requests/s | of Redis |\n|---|---|---:|---:|")
         for command in STRINGS + OTHERS + [f"EVALSHA {digest} 1 counter:{RANDOM}"]:
             servers = list(ports) if command in STRINGS else ["Redis", "Kiwi"]
-            rounds = [{name: benchmark(ports[name], command, 40_000)[0] for name in servers} for _ in range(options.rounds)]
+            rounds = [{name: benchmark(ports[name], command, 40_000)[0] for name in servers}
+                      for _ in range(options.rounds)]
             for name in servers:
                 print(f"| {command.split()[0]} | {name} | {statistics.median(r[name] for r in rounds):,.0f} | "
                       f"{statistics.median(r[name] / r['Redis'] for r in rounds):.2f} |", flush=True)
@@ -81,7 +82,8 @@ def fill(node: Node, kind: str, elements: int) -> None:
 def large(options: argparse.Namespace) -> None:
     middle = options.elements // 2
     commands = {"list": [f"LINDEX list {middle}"], "stream": [f"XRANGE stream {RANDOM} + COUNT 1"],
-                "hash": [f"HGET hash {RANDOM}", f"HSET hash {RANDOM} w"], "set": [f"SISMEMBER set {RANDOM}", "SRANDMEMBER set"],
+                "hash": [f"HGET hash {RANDOM}", f"HSET hash {RANDOM} w"],
+                "set": [f"SISMEMBER set {RANDOM}", "SRANDMEMBER set"],
                 "zset": [f"ZRANK zset {RANDOM}", f"ZRANGE zset {middle} {middle + 9}"]}
     print("| command | median, one connection, ms |\n|---|---:|")
     with Cluster(1, extra=ONE_NODE) as cluster:
@@ -98,6 +100,11 @@ def large(options: argparse.Namespace) -> None:
                 print(f"| {command} | {(time.monotonic() - begin) * 1000:.1f} |", flush=True)
 
 
+def cpu_seconds(node: Node) -> float:
+    info = node.info("cpu")
+    return float(info["used_cpu_user"]) + float(info["used_cpu_sys"])
+
+
 def queues(options: argparse.Namespace) -> None:
     """Each has a backlog of 100,000 elements. A command moves ten, but for XADD."""
     def push_and_pop(kind: str, first: int) -> str:
@@ -108,16 +115,16 @@ def queues(options: argparse.Namespace) -> None:
             return f"ZADD zset {' '.join(map('{0} {0}'.format, names))}\r\nZPOPMIN zset 10\r\n"
         return "XADD stream * f v\r\n" * 10 + f"XTRIM stream MAXLEN {backlog}\r\n"
     backlog, part = 100_000, options.operations // 10
-    print("| queue | pushes and pops per second, in each fifth of the run |\n|---|---|")
+    print("| queue | µs of CPU per push or pop, in each fifth of the run |\n|---|---|")
     with Cluster(1, extra=ONE_NODE) as cluster:
         for kind in ("list", "zset", "stream"):
             fill(cluster.nodes[0], kind, backlog)
             found = []
             for first in range(backlog, backlog + 5 * part, part):
                 commands = "".join(push_and_pop(kind, i) for i in range(first, first + part, 10)).encode()
-                begin = time.monotonic()
+                before = cpu_seconds(cluster.nodes[0])
                 pipe(cluster.nodes[0], commands)
-                found.append(f"{2 * part / (time.monotonic() - begin):,.0f}")
+                found.append(f"{(cpu_seconds(cluster.nodes[0]) - before) * 1e6 / (2 * part):.1f}")
             print(f"| {kind} | {'; '.join(found)} |", flush=True)
 
 

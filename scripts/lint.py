@@ -3,7 +3,8 @@ shellcheck for shell, and mypy --strict for Python outside tests/.
 
     lint.py [--deep] [FILE...]     default: all files of the checkout
 
-clang-tidy's static analyzer runs in its shallow mode, which inlines only small functions. --deep takes three times as long.
+clang-tidy's static analyzer runs in its shallow mode, which inlines only small functions.
+--deep takes three times as long.
 
 Exit code 1 when a linter objects. clang-tidy takes up to a minute a folder, so a pass is remembered in
 $XDG_CACHE_HOME/kiwi-lint under a hash of the preprocessed source, the configuration and clang-tidy's version.
@@ -47,13 +48,14 @@ def clang_tidy(paths: list[str]) -> str:
         joined = Path(folder, "UnifiedSource.cpp")
         joined.write_text("".join(f'#include "{path}"  // NOLINT\n' for path in paths), encoding="utf-8")
         inputs = [run(["clang-tidy", "--version"]).stdout, Path(".clang-tidy").read_bytes(), ANALYZER[-1].encode(),
-                  run(["clang++", "-E", "-P", *flags, str(joined)]).stdout, *(Path(path).read_bytes() for path in paths)]
+                  run(["clang++", "-E", "-P", *flags, str(joined)]).stdout]
+        inputs += [Path(path).read_bytes() for path in paths]
         passed = CACHE / hashlib.sha256(b"\0".join(inputs)).hexdigest()
         if passed.exists():
             return ""
         shown = "^([.]/)?(" + "|".join(map(re.escape, paths)) + ")$"
-        found = objections(["clang-tidy", "--quiet", "--config-file=.clang-tidy", f"--header-filter={shown}", str(joined),
-                            "--", *flags, *ANALYZER])
+        found = objections(["clang-tidy", "--quiet", "--config-file=.clang-tidy", f"--header-filter={shown}",
+                            str(joined), "--", *flags, *ANALYZER])
     if "clang-diagnostic-error" in found and len(paths) > 1:  # two of them have the same local name
         found = clang_tidy(paths[::2]) + clang_tidy(paths[1::2])
     if not found:

@@ -96,7 +96,9 @@ Reply get_keys(const RedisCommand& command, bool with_flags) {
   if (!arity_fits(*spec, inner.args.size()))
     return Reply::error("ERR Invalid number of arguments specified for command");
   const auto positions = key_positions(*spec, inner);
-  if (positions.empty() && (spec->flags & kFlagNoMandatoryKeys) == 0)
+  // As in Redis, each key specification must find one: PFMERGE without a source does not.
+  const auto least = (spec->flags & kFlagMovableKeys) != 0 ? 1 : split_words(spec->key_flags, ';').size();
+  if (positions.size() < least && (spec->flags & kFlagNoMandatoryKeys) == 0)
     return Reply::error("ERR Invalid arguments specified for command");
   std::vector<Reply> out;
   for (const auto position : positions) {

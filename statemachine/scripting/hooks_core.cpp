@@ -162,8 +162,9 @@ KIWI_LUA_HOOK("lua_checkstack", int, check_stack, (lua_State * state, int values
 
 /// collectgarbage(). The collector's pace stays, because allocations pay for it.
 KIWI_LUA_HOOK("lua_gc", int, control_collector, (lua_State * state, int what, int amount)) {
+  static_assert(LUAI_GCPAUSE == LUAI_GCMUL);
   if (what == LUA_GCSETPAUSE || what == LUA_GCSETSTEPMUL)
-    return what == LUA_GCSETPAUSE ? LUAI_GCPAUSE : LUAI_GCMUL;
+    return LUAI_GCPAUSE;
   if (what != LUA_GCCOUNT && what != LUA_GCCOUNTB)
     charge(static_cast<std::uint64_t>(real_control_collector(state, LUA_GCCOUNT, 0)) * 32);
   return real_control_collector(state, what, amount);

@@ -52,6 +52,9 @@ bool in_set(char c, std::string_view set) {
 
 }  // namespace
 
+/// After an error `depth_` frames have been unwound, which is slow.
+Matcher::~Matcher() { sandbox().unwound_calls += depth_ / 8; }
+
 bool Matcher::matches_at(std::size_t begin) {
   begin_ = begin;
   capture_count_ = 0;

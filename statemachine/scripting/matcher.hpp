@@ -17,6 +17,7 @@ class Matcher {
   /// match gets there.
   Matcher(lua_State* state, std::string_view subject, std::string_view pattern)
       : state_(state), subject_(subject), pattern_(pattern) {}
+  ~Matcher();
 
   /// Whether a match begins at `begin`. The calls below are about the last one that did.
   bool matches_at(std::size_t begin);

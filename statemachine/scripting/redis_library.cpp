@@ -35,13 +35,6 @@ std::string_view read_command(lua_State* state, RedisCommand& command) {
   return {};
 }
 
-/// What the budget holds for it, if its handler has charged for all that can be long.
-std::uint64_t held_bytes(const Reply& reply) {
-  std::uint64_t bytes = kReplyValueBytes + reply.text.size();
-  for (const auto& element : reply.elements) bytes += held_bytes(element);
-  return bytes;
-}
-
 template <bool kRaises>
 int call_command(lua_State* state) {
   auto& box = sandbox();
@@ -49,13 +42,11 @@ int call_command(lua_State* state) {
   RedisCommand command;
   const auto fault = read_command(state, command);
   lua_settop(state, 0);
-  const auto before = box.budget.bytes_left();
+  const auto before = box.budget.held().of_replies;
   const auto reply = fault.empty() ? box.call->execute(command) : Reply::error("ERR " + std::string(fault));
-  const auto taken = before - std::min(before, box.budget.bytes_left());
+  const auto taken = box.budget.held().of_replies - before;
   push_reply(state, reply);
-  if (reply.type != Reply::Type::integer && reply.type != Reply::Type::simple &&
-      reply.type != Reply::Type::nil)
-    box.budget.release(std::min(taken, held_bytes(reply)));
+  box.budget.release(taken);
   return kRaises && reply.is_error() ? lua_error(state) : 1;
 }
 

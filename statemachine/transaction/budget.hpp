@@ -3,6 +3,7 @@
 // What one entry or query may cost. It counts logical work, never time or cache misses, so every replica
 // runs out at the same point. The limits and the prices are constants of the format.
 
+#include <algorithm>
 #include <cstdint>
 #include <exception>
 
@@ -48,8 +49,27 @@ class Budget {
   /// Gives back what hold() took.
   void release(std::uint64_t bytes) { bytes_ += bytes; }
 
-  /// After a rollback: as much is left as bytes_left() said before.
-  void restore_bytes(std::uint64_t bytes) { bytes_ = bytes; }
+  /// As hold(), for the values of a reply. Who drops the reply may release what Held::of_replies has grown
+  /// by.
+  void hold_for_reply(std::uint64_t bytes) {
+    hold(bytes);
+    of_replies_ += bytes;
+  }
+  /// As hold(), for what stays in the write buffer even if its change is rolled back.
+  void keep(std::uint64_t bytes) {
+    hold(bytes);
+    kept_ += bytes;
+  }
+
+  struct Held {
+    std::uint64_t left, of_replies, kept;
+  };
+  Held held() const { return {bytes_, of_replies_, kept_}; }
+  /// After a rollback to when held() said this.
+  void roll_back(const Held& before) {
+    bytes_ = before.left - std::min(before.left, kept_ - before.kept);
+    of_replies_ = before.of_replies;
+  }
 
   std::uint64_t steps_left() const { return steps_; }
   std::uint64_t bytes_left() const { return bytes_; }
@@ -57,6 +77,8 @@ class Budget {
  private:
   std::uint64_t steps_;
   std::uint64_t bytes_;
+  std::uint64_t of_replies_ = 0;
+  std::uint64_t kept_ = 0;
 };
 
 }  // namespace kiwi

@@ -39,7 +39,9 @@ std::optional<std::string_view> take_part(std::string_view& rest) {
 void charge_row(Budget& budget, std::uint64_t bytes, std::optional<std::uint64_t> replaced) {
   if (replaced)
     budget.release(*replaced);
-  budget.hold(bytes + (replaced ? 0 : Overlay::kRowOverheadBytes));
+  else
+    budget.keep(Overlay::kRowOverheadBytes);
+  budget.hold(bytes);
   budget.work(kPageSteps + bytes / kBytesPerStep);
 }
 

@@ -15,6 +15,12 @@ constexpr std::uint64_t kWalkSteps = kMaxSteps / 4096;
 constexpr std::uint64_t kOpenCollectionBytes = 512;
 constexpr std::size_t kMostArenaBytes = 64u << 10;
 
+Record empty_record(ValueType type) {
+  return {{.type = type,
+           .encoding = type == ValueType::string ? StringEncoding::chunked : StringEncoding::automatic},
+          {}};
+}
+
 }  // namespace
 
 Transaction::Transaction(Overlay& rows, Budget& budget, const Terms& terms)
@@ -27,7 +33,8 @@ Transaction::~Transaction() = default;
 
 Reply Transaction::run(Reply (*handler)(Transaction&, const RedisCommand&), const RedisCommand& command) {
   const auto savepoint = terms_.is_query ? std::nullopt : std::optional(rows_.savepoint());
-  const auto bytes_left = budget_.bytes_left();
+  const auto held = budget_.held();
+  ++commands_;
   const auto messages = first_message_ = terms_.effects == nullptr ? 0 : terms_.effects->messages.size();
   const auto changed =
       terms_.changed == nullptr
@@ -44,7 +51,7 @@ Reply Transaction::run(Reply (*handler)(Transaction&, const RedisCommand&), cons
       terms_.changed->keys.resize(std::get<0>(changed));
       std::tie(std::ignore, terms_.changed->flushed, terms_.changed->swapped) = changed;
     }
-    budget_.restore_bytes(bytes_left);
+    budget_.roll_back(held);
     terms_.database = database;
   };
   try {
@@ -94,7 +101,7 @@ void Transaction::flush_database() {
   finish_command();
   if (terms_.feature_level < kFeatureLevel3)
     return rows_.erase_all();
-  charge_row(budget_, 0, std::nullopt);
+  budget_.work(key_count() == 0 ? 1 : kWalkSteps);  // as dear: each leaves range tombstones
   rows_.drop_keyspace(database());
   terms_.effects->all_ready = true;
   if (terms_.changed != nullptr)
@@ -108,10 +115,10 @@ void Transaction::flush_all() {
 std::uint64_t Transaction::key_count() const { return rows_.state().databases[database()].keys; }
 
 void Transaction::walk(std::uint64_t from_hash, const Visitor& visit) {
-  if (!terms_.is_query)
+  if (!is_plain_query())
     budget_.work(kWalkSteps);
   rows_.walk(database(), from_hash, [&](std::uint64_t hash, std::string_view key, const Meta& found) {
-    if (!terms_.is_query)  // KEYS takes as long as it needs, and holds up one node only
+    if (!is_plain_query())
       budget_.work(kLookupSteps + (key.size() + found.payload_bytes) / kBytesPerStep);
     return !alive(found) || visit(hash, key, found);
   });
@@ -128,7 +135,7 @@ bool Transaction::alive(const Meta& found) {
 std::optional<Record> Transaction::find(std::string_view key, bool want_payload) {
   auto record = rows_.find(database(), key, want_payload);
   // RocksDB reads a row whole, even for its first bytes.
-  const auto bytes = record && (want_payload || !terms_.is_query) ? record->meta.payload_bytes : 0;
+  const auto bytes = record && (want_payload || !is_plain_query()) ? record->meta.payload_bytes : 0;
   budget_.work(kLookupSteps + (key.size() + bytes) / kBytesPerStep);
   if (record && !alive(record->meta))
     record.reset();
@@ -153,7 +160,7 @@ void Transaction::put_in(std::uint8_t to_database, std::string_view key, const R
   const auto replaced = rows_.put(to_database, key, record);
   charge_row(budget_, record.payload.size(), replaced.own_bytes);
   if (!replaced.own_bytes)
-    budget_.hold(key.size());
+    budget_.keep(key.size());
   const auto type = record.meta.type;
   if (type == ValueType::list || type == ValueType::zset || type == ValueType::stream)
     signal(to_database, key, ready);
@@ -172,7 +179,7 @@ bool Transaction::erase(std::string_view key) {
   require_entry();
   settle(key, true);
   budget_.work(kLookupSteps + key.size() / kBytesPerStep);
-  budget_.hold(Overlay::kRowOverheadBytes + key.size());
+  budget_.keep(Overlay::kRowOverheadBytes + key.size());
   const auto erased = rows_.erase(database(), key);
   note_change(database(), key, erased, false, true);
   return erased && alive(*erased);
@@ -192,6 +199,7 @@ void Transaction::rename(std::string_view from, std::string_view to) {
   const auto record = get(from);
   if (!record || from == to)
     throw std::logic_error("only a key that exists gets another name");
+  budget_.keep(Overlay::kRowOverheadBytes + from.size());
   note_change(database(), from, rows_.erase(database(), from, Overlay::Pages::keep), false, true);
   put(to, *record);
 }
@@ -203,7 +211,7 @@ void Transaction::copy(std::string_view from, std::uint8_t to_database, std::str
     throw std::logic_error("only a key that exists is copied");
   if (record->meta.version == 0)
     return put_in(to_database, to, *record, ReadyKey::kEverybody);
-  const auto copied = new_collection(to_database, record->meta.type);
+  const auto copied = collection_of(to_database, empty_record(record->meta.type));
   copied->copy_from(*collection_of(database(), *record));
   store({to_database, std::string(to)}, *copied, true);
 }
@@ -213,11 +221,6 @@ std::unique_ptr<Collection> Transaction::collection_of(std::uint8_t of_database,
   budget_.hold(bytes);
   open_bytes_ += bytes;
   return std::make_unique<Collection>(rows_, budget_, of_database, record);
-}
-
-std::unique_ptr<Collection> Transaction::new_collection(std::uint8_t of_database, ValueType type) {
-  const auto encoding = type == ValueType::string ? StringEncoding::chunked : StringEncoding::automatic;
-  return collection_of(of_database, {{.type = type, .encoding = encoding}, {}});
 }
 
 Collection& Transaction::open(std::string_view key, ValueType type) {
@@ -232,14 +235,17 @@ Collection& Transaction::open(std::string_view key, ValueType type) {
   const auto record = find(key, true);
   if (record && (record->meta.type != type || !data_format::is_collection(record->meta)))
     throw CommandError(std::string(kWrongType));
-  auto collection = record ? collection_of(database(), *record) : new_collection(database(), type);
-  return *open_.emplace(std::move(name), std::move(collection)).first->second;
+  auto collection = collection_of(database(), record ? *record : empty_record(type));
+  return *(open_[std::move(name)] = std::move(collection));
 }
 
 Collection& Transaction::replace(std::string_view key, ValueType type) {
   require_entry();
-  replacements_.push_back({Name(database(), key), new_collection(database(), type)});
-  return *replacements_.back().collection;
+  auto collection = collection_of(database(), empty_record(type));
+  auto& replacement = replacements_.emplace_back();
+  replacement.name = Name(database(), key);
+  replacement.collection = std::move(collection);
+  return *replacement.collection;
 }
 
 void Transaction::store(const Name& name, Collection& collection, bool replaces) {
@@ -258,7 +264,7 @@ void Transaction::store(const Name& name, Collection& collection, bool replaces)
   if (record.meta.version != 0)
     rows_.put(of_database, key, record);
   rows_.erase(of_database, key);
-  budget_.hold(Overlay::kRowOverheadBytes + key.size());
+  budget_.keep(Overlay::kRowOverheadBytes + key.size());
   note_change(of_database, key, stored ? std::optional(stored->meta) : std::nullopt, false, true);
   if (stored && alive(stored->meta))
     add_event(EventClass::generic, "del", of_database, key);
@@ -296,7 +302,7 @@ void Transaction::forget_collections() {
 }
 
 Reply Transaction::bulk(std::string_view text) {
-  budget_.hold(kReplyValueBytes + text.size());
+  budget_.hold_for_reply(kReplyValueBytes + text.size());
   budget_.work_on_bytes(text.size());
   if (text.empty() || text.size() > kMostArenaBytes / 16)
     return Reply::bulk(Bytes::copy_of(text));
@@ -312,7 +318,7 @@ Reply Transaction::bulk(std::string_view text) {
 }
 
 Reply Transaction::charged(Reply reply) {
-  budget_.hold(kReplyValueBytes + reply.text.size());
+  budget_.hold_for_reply(kReplyValueBytes + reply.text.size());
   return reply;
 }
 

@@ -69,6 +69,9 @@ class Transaction {
   /// an error below its level.
   std::uint16_t feature_level() const { return terms_.feature_level; }
   bool is_query() const { return terms_.is_query; }
+  /// A query of one command, and no script or transaction. KEYS then takes as long as it needs: it holds up
+  /// one node only, and only once.
+  bool is_plain_query() const { return terms_.is_query && commands_ == 1; }
   /// The running command was called by a script.
   bool in_script() const { return in_script_; }
   void set_in_script(bool inside) { in_script_ = inside; }
@@ -152,7 +155,6 @@ class Transaction {
   void forget_collections();
   void require_entry() const;
   std::unique_ptr<Collection> collection_of(std::uint8_t database, const Record& record);
-  std::unique_ptr<Collection> new_collection(std::uint8_t database, ValueType type);
   /// `ready`: see ReadyKey::elements.
   void put_in(std::uint8_t database, std::string_view key, const Record& record, std::uint64_t ready);
   /// `stored`: what the key held before it was replaced or removed.
@@ -165,6 +167,7 @@ class Transaction {
   Budget& budget_;
   Terms terms_;
   bool in_script_ = false;
+  std::uint64_t commands_ = 0;  // that have begun
   std::map<Name, std::unique_ptr<Collection>> open_;
   std::vector<Replacement> replacements_;
   std::vector<std::unique_ptr<Collection>> closed_;

@@ -125,7 +125,8 @@ def without_a_majority_nothing_is_called_refused_that_may_commit(_options):
 
 def main(options):
     run_cases(options, [writes_are_executed_once, reads_see_what_other_nodes_wrote,
-                        a_stale_read_does_not_see_its_connections_next_write, a_new_cluster_serves_its_first_command,
+                        a_stale_read_does_not_see_its_connections_next_write,
+                        a_new_cluster_serves_its_first_command,
                         without_a_majority_nothing_is_called_refused_that_may_commit])
 
 

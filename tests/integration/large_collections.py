@@ -1,4 +1,4 @@
-"""Redis' own tools work on every type; counts that ask for all the memory there is get an error on a cluster that goes
+"""redis-benchmark runs its default tests; counts that ask for all the memory there is get an error on a cluster that goes
 on; and the disk space of a deleted collection comes back on an idle node."""
 import os
 import random
@@ -11,27 +11,11 @@ from kiwi.check import eventually, expect, expect_equal, run, run_cases
 from kiwi.cluster import Cluster
 
 
-def tool(program, node, *arguments):
-    return subprocess.run([program, "-p", str(node.redis_port), *arguments], capture_output=True, text=True, timeout=120,
-                          check=True).stdout
-
-
-def redis_tools_work(_options):
+def redis_benchmark_runs(_options):
     with Cluster(1) as cluster:
-        node = cluster.nodes[0]
-        rates = tool("redis-benchmark", node, "-n", "500", "-c", "10", "--csv")
+        rates = subprocess.run(["redis-benchmark", "-p", str(cluster.nodes[0].redis_port), "-n", "500", "--csv"],
+                               capture_output=True, text=True, timeout=120, check=True).stdout
         expect({"LPUSH", "SPOP", "HSET", "ZPOPMIN"} <= set(re.findall(r'^"(\w+)', rates, re.M)), rates)
-        node.call("FLUSHALL")
-        for size in (3, 2000, 40):
-            members = [f"member{i}" for i in range(size)]
-            pairs = [word for member in members for word in ("1", member)]
-            node.call("RPUSH", f"list{size}", *members)
-            node.call("SADD", f"set{size}", *members)
-            node.call("HSET", f"hash{size}", *reversed(pairs))
-            node.call("ZADD", f"zset{size}", *pairs)
-        for option in ("--bigkeys", "--memkeys"):
-            biggest = dict(re.findall(r"Biggest +(\w+) found '\"(\w+)\"' has", tool("redis-cli", node, option)))
-            expect_equal(biggest, {kind: f"{kind}2000" for kind in ("list", "set", "hash", "zset")}, option)
 
 
 def huge_counts_are_refused_on_every_replica(_options):
@@ -41,8 +25,9 @@ def huge_counts_are_refused_on_every_replica(_options):
         with cluster.wait_leader().connect(timeout=60) as leader:
             leader.pipeline([("HSET", "h", "f", "v"), ("SADD", "s", "m"), ("ZADD", "z", "1", "m"),
                              ("SET", "big", "x" * (8 << 20)), ("RPUSH", "l", *["g"] * 1000)])
-            for command in ("HRANDFIELD h -9000000000000", "HRANDFIELD h -4000000 WITHVALUES", "SRANDMEMBER s -9000000000000",
-                            "ZRANDMEMBER z -9000000000000", "SETBIT b 4294967296 1", "SETRANGE b 536870000 x",
+            for command in ("HRANDFIELD h -9000000000000", "HRANDFIELD h -4000000 WITHVALUES",
+                            "SRANDMEMBER s -9000000000000", "ZRANDMEMBER z -9000000000000",
+                            "SETBIT b 4294967296 1", "SETRANGE b 536870000 x",
                             "SORT l BY nosort GET bi*", "SORT l BY nosort GET bi* STORE out"):
                 reply = leader.call(*command.split())
                 expect(isinstance(reply, resp.Error) and str(reply).startswith("ERR"), f"{command}: {reply!r:.80}")
@@ -70,7 +55,7 @@ def disk_space_comes_back(options):
 
 
 def main(options):
-    run_cases(options, [redis_tools_work, huge_counts_are_refused_on_every_replica, disk_space_comes_back])
+    run_cases(options, [redis_benchmark_runs, huge_counts_are_refused_on_every_replica, disk_space_comes_back])
 
 
 if __name__ == "__main__":

@@ -89,7 +89,8 @@ def one_round(reference, cluster, seed, protocol):
                 source = rng.choice(everyone)
                 sent.append(source.next())
                 if found := difference(source, sent[-1], redis, kiwi):
-                    lines = "\n".join("    " + " ".join(repr(word)[:40] for word in command)[:400] for command in sent[-6:])
+                    lines = "\n".join("    " + " ".join(repr(word)[:40] for word in command)[:400]
+                                      for command in sent[-6:])
                     raise AssertionError(f"seed {seed}, RESP{protocol}, command {len(sent)}:\n{lines}\n{found}")
         if stretch + 1 < STRETCHES:
             disturb(cluster, stretch)

@@ -4,7 +4,9 @@
 // point with trailing zeros cut. Results go into the replicated state, so every node must compute the same
 // bits: the build refuses a platform whose long double is another format.
 
+#include <algorithm>
 #include <cfloat>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,6 +17,10 @@ static_assert(LDBL_MANT_DIG == 64 && LDBL_MAX_EXP == 16384, "INCRBYFLOAT needs x
 
 /// Decimal, hexadecimal, "inf"; no surrounding spaces; not NaN. What is out of range is no number.
 std::optional<long double> parse_float(std::string_view text);
+/// What the budget charges to read or print so many digits. Longer texts than 5 KiB are no numbers.
+constexpr std::uint64_t float_steps(std::uint64_t bytes) {
+  return 2 * std::min<std::uint64_t>(bytes, 5u << 10);
+}
 /// Requires a finite value.
 std::string format_float(long double value);
 

@@ -45,7 +45,7 @@ bool pattern_matches(Transaction& tx, std::string_view pattern, std::string_view
   constexpr std::uint64_t kComparisonsPerStep = 16;
   const bool goes_back = pattern.find('*') < pattern.size() - 1;
   const auto comparisons = pattern.size() * (goes_back ? text.size() + 1 : 1);
-  if (comparisons > kFree || !tx.is_query())
+  if (comparisons > kFree || !tx.is_plain_query())
     tx.budget().work(comparisons / kComparisonsPerStep);
   return glob_matches(pattern, text);
 }

@@ -27,7 +27,7 @@ std::vector<GeoMatch> find_matches(Transaction& tx, const SortedSet& set, const 
       const auto meters = meters_within(request.shape, point_of_score(SortedSet::score_at(at)));
       if (!meters)
         continue;
-      tx.budget().hold(2 * sizeof(GeoMatch));  // the vector doubles
+      tx.budget().expect_bytes(2 * sizeof(GeoMatch), matches.size() + 1);  // the vector doubles
       matches.push_back({at.rank(), *meters});
       if (request.any && matches.size() == request.count)
         return matches;

@@ -66,6 +66,7 @@ Reply hincrby(Transaction& tx, const RedisCommand& command) {
 Reply hincrbyfloat(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
   const auto field = command.args[2].view();
+  tx.budget().work(float_steps(command.args[3].size()));
   const auto increment = parse_float(command.args[3].view());
   if (!increment)
     fail("ERR value is not a valid float");
@@ -73,6 +74,7 @@ Reply hincrbyfloat(Transaction& tx, const RedisCommand& command) {
     fail("ERR value is NaN or Infinity");
   Hash hash(tx.open(key, Hash::kType));
   const auto old = hash.get(field);
+  tx.budget().work(float_steps(old ? old->size() : 0));
   const auto value = old ? parse_float(old->view()) : 0.0L;
   if (!value)
     fail("ERR hash value is not a float");
@@ -80,6 +82,7 @@ Reply hincrbyfloat(Transaction& tx, const RedisCommand& command) {
   if (!std::isfinite(sum))
     fail("ERR increment would produce NaN or Infinity");
   const auto text = format_float(sum);
+  tx.budget().work(float_steps(text.size()));
   hash.set(field, text);
   tx.notify(EventClass::hash, "hincrbyfloat", key);
   return tx.bulk(text);

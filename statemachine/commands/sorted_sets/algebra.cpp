@@ -64,7 +64,7 @@ bool combine(Transaction& tx, const RedisCommand& command, Combine how, bool sto
 }
 
 std::vector<ScoredMember> in_score_order(Transaction& tx, const Combination::Scores& scores) {
-  tx.budget().hold(sizeof(ScoredMember), scores.size());
+  tx.budget().expect_bytes(sizeof(ScoredMember), scores.size());
   std::vector<ScoredMember> members;
   members.reserve(scores.size());
   for (const auto& [key, score] : scores) {

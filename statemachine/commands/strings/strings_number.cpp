@@ -48,6 +48,7 @@ Reply decrby(Transaction& tx, const RedisCommand& command) {
 Reply incrbyfloat(Transaction& tx, const RedisCommand& command) {
   const auto key = command.args[1].view();
   const StringValue old(tx, key);
+  tx.budget().work(float_steps(old.size() + command.args[2].size()));
   const auto value = old.exists() ? parse_float(old.whole().view()) : 0.0L;
   const auto delta = parse_float(command.args[2].view());
   if (!value || !delta)
@@ -56,6 +57,7 @@ Reply incrbyfloat(Transaction& tx, const RedisCommand& command) {
   if (std::isnan(sum) || std::isinf(sum))
     return Reply::error("ERR increment would produce NaN or Infinity");
   auto text = format_float(sum);
+  tx.budget().work(float_steps(text.size()));
   put_plain(tx, key, old, StringEncoding::text, text);
   tx.notify(EventClass::string, "incrbyfloat", key);
   return Reply::bulk(std::move(text));

@@ -60,7 +60,7 @@ TEST(CommandCommand, List) {
   EXPECT_EQ(s.says("COMMAND LIST FILTERBY PATTERN getrang?"), "*1\r\n$8\r\ngetrange\r\n");
   EXPECT_EQ(s.says("COMMAND LIST FILTERBY module foo"), "*0\r\n");
   EXPECT_EQ(s.says("COMMAND LIST FILTERBY aclcat nosuch"), "*0\r\n");
-  EXPECT_EQ(s.reply("COMMAND LIST FILTERBY ACLCAT String").elements.size(), 22u);
+  EXPECT_EQ(s.reply("COMMAND LIST FILTERBY ACLCAT String").elements.size(), 23u);
   EXPECT_EQ(s.says("COMMAND LIST FILTERBY"), "-ERR syntax error\r\n");
   EXPECT_EQ(s.says("COMMAND LIST FILTERBY foo bar"), "-ERR syntax error\r\n");
 }

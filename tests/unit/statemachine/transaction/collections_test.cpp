@@ -5,6 +5,7 @@
 
 #include "statemachine/backup/verify_data.hpp"
 #include "statemachine/commands/connection_requests.hpp"
+#include "statemachine/transaction/budget.hpp"
 #include "tests/unit/statemachine/machine_fixture.hpp"
 
 namespace kiwi::test {
@@ -47,6 +48,7 @@ class Collections : public ActivatedMachineTest {
   }
   std::string exec(const std::vector<std::string>& lines) {
     std::vector<Bytes> requests;
+    requests.reserve(lines.size());
     for (const auto& line : lines) requests.push_back(encode_request({command_of(words_of(line))}));
     return write({exec_request("", 0, requests)});
   }
@@ -124,6 +126,23 @@ TEST_F(Collections, AnEntryPaysForWhatItMayHaveToRead) {
   const auto part = machine.ask(machine.now_ms, {"GETRANGE", "long", "0", "0"}).reply.text;
   EXPECT_NE(part.owner(), machine.ask(machine.now_ms, {"GET", "long"}).reply.text.owner())
       << "it keeps the whole alive";
+}
+
+TEST_F(Collections, AScriptPaysForScansAndFailedChangesButNotForRepliesThatItHasDropped) {
+  fill(2000);
+  const auto run = [&](const std::string& script) { return machine.write({"EVAL", script, "0"}); };
+  EXPECT_THAT(
+      show(machine.ask(machine.now_ms, {"EVAL_RO", "for i = 1, 5000 do redis.call('KEYS', 'x') end", "0"})
+               .reply),
+      HasSubstr("steps of work"));
+  EXPECT_EQ(run("for i = 1, 1600 do redis.call('SORT', 'list', 'BY', 'nosort', 'LIMIT', 0, 1999) end"),
+            "(nil)");
+  Budget budget(kMaxSteps, 1000);
+  const auto before = budget.held();
+  budget.keep(300);
+  budget.hold(500);
+  budget.roll_back(before);
+  EXPECT_EQ(budget.bytes_left(), 700u);
 }
 
 TEST_F(Collections, KeyScansMergeWhatIsNotWrittenBack) {
