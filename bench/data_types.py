@@ -20,7 +20,8 @@ RANDOM = "__rand_int__"
 VALUE = "v" * 100
 STRINGS = [f"SET key:{RANDOM} {VALUE}", f"GET key:{RANDOM}"]
 OTHERS = [f"HSET hash {RANDOM} {VALUE}", f"HGET hash {RANDOM}", f"RPUSH list {VALUE}", "LPOP list",
-          f"SADD set {RANDOM}", f"ZADD zset {RANDOM} m{RANDOM}", f"ZRANK zset m{RANDOM}", f"XADD stream * field {VALUE}"]
+          f"SADD set {RANDOM}", f"ZADD zset {RANDOM} m{RANDOM}", f"ZRANK zset m{RANDOM}",
+          f"XADD stream * field {VALUE}"]
 SCRIPT = "return redis.call('incr', KEYS[1])"
 BATCH = 1000
 # The pipelines that fill a collection hold many seconds of work.

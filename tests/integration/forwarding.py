@@ -96,7 +96,8 @@ def a_stale_read_does_not_see_its_connections_next_write(_options):
             connection.pipeline([("READONLY",), ("SET", "n", "0")])
             for number in range(300):
                 busy.send("INCR", "other")
-                expect_equal(connection.pipeline([("GET", "n"), ("INCR", "n")]), [str(number).encode(), number + 1], "n")
+                replies = connection.pipeline([("GET", "n"), ("INCR", "n")])
+                expect_equal(replies, [str(number).encode(), number + 1], "GET and INCR")
                 busy.read_reply()
 
 

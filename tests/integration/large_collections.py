@@ -1,5 +1,5 @@
-"""redis-benchmark runs its default tests; counts that ask for all the memory there is get an error on a cluster that goes
-on; and the disk space of a deleted collection comes back on an idle node."""
+"""redis-benchmark runs its default tests; counts that ask for all the memory there is get an error on a cluster
+that goes on; and the disk space of a deleted collection comes back on an idle node."""
 import os
 import random
 import re
