@@ -94,6 +94,7 @@ WorldOptions options_of(const script::Scenario& scenario) {
   options.snapshot_bytes_per_second = settings.snapshot_rate;
   options.max_feature_level = settings.feature_level;
   options.lease = settings.lease;
+  options.forward = settings.forward;
   options.disk_reserve_bytes = settings.disk_reserve;
   options.scrub_bytes_per_second = settings.scrub;
   options.transport = transport_of(settings.net);

@@ -37,6 +37,21 @@ std::vector<Span> place(const std::vector<Operation>& operations) {
   return spans;
 }
 
+/// A SELECT of unknown outcome counts: what was sent after it on its connection cannot have run without it.
+std::vector<bool> in_other_databases(const std::vector<Operation>& operations) {
+  std::map<std::uint64_t, bool> has_left;  // by connection
+  std::vector<bool> elsewhere;
+  for (const auto& o : operations) {
+    const auto name = command_name(o);
+    const bool failed =
+        o.outcome == Outcome::not_done || (o.outcome == Outcome::done && o.reply && o.reply->is_error());
+    if (name == "select" && o.command.size() == 2 && o.connection != 0 && !failed)
+      has_left[o.connection] = o.command[1] != "0";
+    elsewhere.push_back(has_left[o.connection] && name != "flushall");
+  }
+  return elsewhere;
+}
+
 Finding answered_twice(const Operation& first, const Operation& second) {
   Finding finding;
   finding.kind = Kind::duplicate_effect;
@@ -58,7 +73,10 @@ class Preparation {
     prepared_.merged_away.resize(operations_.size());
     merge_attempts();
     parsed_.reserve(operations_.size());
-    for (const auto& operation : operations_) parsed_.push_back(parse_command(operation));
+    prepared_.elsewhere = in_other_databases(operations_);
+    for (std::size_t i = 0; i < operations_.size(); ++i)
+      parsed_.push_back(prepared_.elsewhere[i] ? ParsedCommand{CommandKind::no_effect, {}}
+                                               : parse_command(operations_[i]));
     choose_keys();
     for (std::uint32_t i = 0; i < operations_.size(); ++i)
       if (!prepared_.merged_away[i])
@@ -108,6 +126,7 @@ class Preparation {
   void distribute(std::uint32_t i) {
     const auto& operation = operations_[i];
     count(operation);
+    prepared_.statistics.operations_not_checked += prepared_.elsewhere[i] ? 1 : 0;
     switch (parsed_[i].kind) {
       case CommandKind::no_effect:
         return;

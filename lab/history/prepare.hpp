@@ -24,6 +24,8 @@ struct Prepared {
   std::vector<Span> spans;
   /// Beside History::operations(): another attempt at the same (session, serial) stands for this one.
   std::vector<bool> merged_away;
+  /// Beside History::operations(): it concerns a database other than 0. Those are not checked.
+  std::vector<bool> elsewhere;
   /// By key, so in an order that does not depend on anything else.
   std::map<std::string, KeyHistory> keys;
   /// Keys that operations of the chosen load touch.

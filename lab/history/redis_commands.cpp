@@ -351,8 +351,12 @@ ParsedCommand parse_on_keys(const Operation& operation, std::string_view name) {
 
 }  // namespace
 
+std::string command_name(const Operation& operation) {
+  return operation.command.empty() ? std::string() : lower(operation.command[0]);
+}
+
 ParsedCommand parse_command(const Operation& operation) {
-  const auto name = operation.command.empty() ? std::string() : lower(operation.command[0]);
+  const auto name = command_name(operation);
   if (one_of(name, kWithoutEffect) || name.substr(0, 5) == "raft.")
     return {CommandKind::no_effect, {}};
   if (name == "flushall" || name == "flushdb")

@@ -41,6 +41,9 @@ struct ParsedCommand {
   std::vector<KeyPart> parts;
 };
 
+/// In lower case; empty if it has no words.
+std::string command_name(const Operation& operation);
+
 /// Parts carry what the reply tells only if the outcome is done.
 ParsedCommand parse_command(const Operation& operation);
 

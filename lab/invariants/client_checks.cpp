@@ -5,6 +5,7 @@
 
 #include "lab/invariants/core_checks.hpp"
 #include "lab/invariants/texts.hpp"
+#include "messages/codec.hpp"
 
 namespace kiwi::lab::invariants {
 
@@ -84,10 +85,11 @@ void ClientChecks::answered(ConnectionId connection, NodeId node, const Answer& 
   slot->answered = true;
   slot->kind = answer.kind;
   slot->reply = hash_of(answer.reply);
-  if (answer.kind == AnswerKind::done)
-    done(connection, node, answer.slot, *slot);
-  else if (is_refusal(answer.kind))
+  // An error of no entry and no state is the node's own: the command needs a higher feature level.
+  if (is_refusal(answer.kind) || (answer.reply.is_error() && !answer.index))
     refused(*slot);
+  else if (answer.kind == AnswerKind::done)
+    done(connection, node, answer.slot, *slot);
   settle(nodes_[node], *slot);
 }
 
@@ -207,27 +209,47 @@ void ClientChecks::gone(ConnectionId connection) {
   connections_.erase(found);
 }
 
-void ClientChecks::applied(NodeId node, const std::vector<Entry>& entries,
-                           const std::vector<Reply>& replies) {
-  auto& n = nodes_[node];
-  for (std::size_t i = 0; i < entries.size(); ++i) {
-    const auto& entry = entries[i];
-    if (entry.kind != EntryKind::command)
-      continue;
-    const auto* record = ledger_.find(entry.id.index, entry.id.term);
-    const auto payload = record != nullptr ? record->payload : hash_of(entry.payload.view());
-    if (const auto known = submitted_.find(payload); known != submitted_.end()) {
-      auto& all = known->second;
-      all.applied += all.last < entry.id.index ? 1 : 0;
-      all.last = std::max(all.last, entry.id.index);
-      if (all.times == all.refused)
-        findings_.add(Check::every_operation_ends, name_of(node) + " applies " + to_string(entry.id) +
-                                                       ", a write that its only client was refused");
-    }
-    const auto expected = n.writes.find(payload);
-    if (expected != n.writes.end() && i < replies.size())
-      expected->second.effects.push_back({entry.id.index, hash_of(replies[i])});
+void ClientChecks::applied(NodeId node, const std::vector<Entry>& entries, const std::vector<Reply>& replies,
+                           const std::vector<SkippedWrite>& skipped) {
+  for (std::size_t i = 0; i < entries.size(); ++i)
+    if (entries[i].kind == EntryKind::command &&
+        !std::ranges::binary_search(skipped, entries[i].id.index, {}, &SkippedWrite::index))
+      executed(node, entries[i], replies.at(i));
+}
+
+void ClientChecks::executed(NodeId node, const Entry& entry, const Reply& reply) {
+  const auto header = session_of(entry.payload);
+  if (header.session)
+    check_session_order(header, entry.id.index);
+  const auto payload = hash_of(entry.payload.view().substr(header.node ? kSessionHeaderBytes : 0));
+  if (const auto known = submitted_.find(payload); known != submitted_.end()) {
+    auto& all = known->second;
+    all.applied += all.last < entry.id.index ? 1 : 0;
+    all.last = std::max(all.last, entry.id.index);
+    if (all.times == all.refused)
+      findings_.add(Check::every_operation_ends, name_of(node) + " applies " + to_string(entry.id) +
+                                                     ", a write that its only client was refused");
   }
+  if (header.node && header.node != node)
+    return;
+  // A session also carries the short reads that lie between a connection's writes.
+  auto& n = nodes_[node];
+  auto& pool = header.node && !n.writes.contains(payload) ? n.reads : n.writes;
+  if (const auto expected = pool.find(payload); expected != pool.end())
+    expected->second.effects.push_back({entry.id.index, hash_of(reply)});
+}
+
+void ClientChecks::check_session_order(const SessionHeader& header, Index index) {
+  auto& [last, sequence] = sessions_[header.session];
+  if (index <= last)
+    return;  // another node applied it first
+  if (last && header.sequence <= sequence)
+    findings_.add(Check::session_in_order, "entry " + to_string(index) + " executes write " +
+                                               std::to_string(header.sequence) + " of a session of " +
+                                               name_of(header.node) + ", but entry " + to_string(last) +
+                                               " executed its write " + std::to_string(sequence));
+  last = index;
+  sequence = header.sequence;
 }
 
 void ClientChecks::queried(NodeId node, Index applied, const StateQuery& query, const StateAnswer& answer) {

@@ -32,7 +32,8 @@ class ClientChecks {
   void answered(ConnectionId connection, NodeId node, const Answer& answer);
   void replied(ConnectionId connection, const Reply& reply);
   void gone(ConnectionId connection);
-  void applied(NodeId node, const std::vector<Entry>& entries, const std::vector<Reply>& replies);
+  void applied(NodeId node, const std::vector<Entry>& entries, const std::vector<Reply>& replies,
+               const std::vector<SkippedWrite>& skipped = {});
   void queried(NodeId node, Index applied, const StateQuery& query, const StateAnswer& answer);
   /// The node's own time, in ticks of its raft actor, and after how many of them it gives up a client.
   void ticked(NodeId node, std::uint64_t ticks, std::uint64_t give_up);
@@ -85,6 +86,8 @@ class ClientChecks {
   void settle(Node& node, const Slot& slot);
   void done(ConnectionId connection, NodeId node, std::uint64_t number, const Slot& slot);
   void refused(const Slot& slot);
+  void executed(NodeId node, const Entry& entry, const Reply& reply);
+  void check_session_order(const SessionHeader& header, Index index);
   bool is_enough(NodeSet holders, Index index) const;
 
   Ledger& ledger_;
@@ -93,6 +96,8 @@ class ClientChecks {
   std::vector<std::pair<Index, Membership>> memberships_;
   std::unordered_map<ConnectionId, Connection> connections_;  // never iterated
   std::map<NodeId, Node> nodes_;
+  /// By session: the entry and the sequence number of the write that was executed last.
+  std::map<Index, std::pair<Index, std::uint64_t>> sessions_;
   std::unordered_map<std::uint64_t, Submitted> submitted_;  // by payload; never iterated
 };
 

@@ -66,6 +66,7 @@ const std::vector<Invariant>& all_invariants() {
       {Check::majority_is_led, "a healthy majority has a leader", Group::raft},
       {Check::transfer_ends, "a leadership transfer ends", Group::raft},
       {Check::member_catches_up, "a member of a healthy majority catches up", Group::raft},
+      {Check::session_in_order, "the writes of a session are executed once, in order", Group::clients},
   };
   return kAll;
 }

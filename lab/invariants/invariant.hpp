@@ -63,6 +63,7 @@ enum class Check : std::uint8_t {
   majority_is_led = 50,
   transfer_ends = 51,
   member_catches_up = 52,
+  session_in_order = 53,
 };
 
 struct Invariant {

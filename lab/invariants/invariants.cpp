@@ -131,9 +131,9 @@ void Invariants::log_waits(NodeId node, const LogStoreSeen& seen) {
 
 void Invariants::log_flushed(NodeId node, const LogStoreSeen& seen) { logs_.flushed(node, seen); }
 
-void Invariants::applied(NodeId node, const std::vector<Entry>& entries, const std::vector<Reply>& replies) {
+void Invariants::applied(NodeId node, const std::vector<Entry>& entries, const ApplyResult& result) {
   states_.applied(node, entries);
-  clients_.applied(node, entries, replies);
+  clients_.applied(node, entries, result.replies, result.effects.skipped);
 }
 
 void Invariants::queried(NodeId node, Index applied, const StateQuery& query, const StateAnswer& answer) {

@@ -34,7 +34,7 @@ class Invariants final : public Observer {
   void log_call(NodeId node, std::uint64_t epoch, const LogWrite& call) override;
   void log_waits(NodeId node, const LogStoreSeen& seen) override;
   void log_flushed(NodeId node, const LogStoreSeen& seen) override;
-  void applied(NodeId node, const std::vector<Entry>& entries, const std::vector<Reply>& replies) override;
+  void applied(NodeId node, const std::vector<Entry>& entries, const ApplyResult& result) override;
   void queried(NodeId node, Index applied, const StateQuery& query, const StateAnswer& answer) override;
   bool wants_digest(NodeId node, Index applied) override;
   void digest(NodeId node, const StateDigest& digest, bool flushing) override;

@@ -33,7 +33,13 @@ std::uint64_t hash_of(const Reply& reply) {
     seen = Type::nil;
   if (seen == Type::number || seen == Type::verbatim)
     seen = Type::bulk;
-  if (seen == Type::map || seen == Type::set)
+  if (seen == Type::keyed) {
+    std::vector<Reply> nested;
+    for (std::size_t i = 0; i + 1 < reply.elements.size(); i += 2)
+      nested.push_back(Reply::array({reply.elements[i], reply.elements[i + 1]}));
+    return hash_of(Reply::array(std::move(nested)));
+  }
+  if (seen == Type::map || seen == Type::set || seen == Type::pairs || seen == Type::push)
     seen = Type::array;
   if (seen == Type::boolean)
     seen = Type::integer, integer = integer != 0 ? 1 : 0;

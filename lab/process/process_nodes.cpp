@@ -124,6 +124,9 @@ tl::expected<void, std::string> ProcessBackend::Impl::start_node(Node& node) {
   if (s.lease) {
     add("--read-mode", "lease");
   }
+  if (s.forward) {
+    add("--follower-mode", "forward");
+  }
   add("--scrub-rate", std::to_string(s.scrub));
   add("--disk-reserve", std::to_string(s.disk_reserve));
   if (options_.means.fault_build) {

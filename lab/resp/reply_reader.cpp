@@ -82,7 +82,7 @@ std::optional<Reply> ReplyReader::read(std::size_t& at, int depth) {
       break;
   }
   const auto n = number_of(*text);
-  if (!n || *n < -1)
+  if (!n || (*n < -1 && type != ':'))
     return fail();
   switch (type) {
     case ':':

@@ -206,6 +206,7 @@ void Closing::last_reads() {
   for (const auto& [name, load] : run_.loads) {
     keys.insert(load->touched().begin(), load->touched().end());
   }
+  std::erase_if(keys, [](const std::string& key) { return final_read_of(key).empty(); });
   reads_left_ = keys.size();
   if (keys.empty()) {
     compare_digests();

@@ -21,6 +21,7 @@ LoadClient::LoadClient(Load& load, std::uint64_t number)
   const Chance& chance = load.context_.chance;
   commands_ = chance.stream(name_, "command");
   keys_ = chance.stream(name_, "key");
+  forms_ = chance.stream(name_, "form");
   nodes_ = chance.stream(name_, "node");
   pauses_ = chance.stream(name_, "pause");
   identity_ = load.context_.recorder.new_client();
@@ -60,7 +61,7 @@ std::string LoadClient::unique_value() {
   return value;
 }
 
-std::vector<std::string> LoadClient::choose() {
+std::vector<Words> LoadClient::choose() {
   std::uint64_t point = below(commands_.next(), load_.weights_);
   const LoadCommand* command = nullptr;
   for (const auto& share : load_.spec_.mix) {
@@ -72,9 +73,11 @@ std::vector<std::string> LoadClient::choose() {
   }
   const LoadSpec& spec = load_.spec_;
   const std::string& owner = spec.stale.empty() ? spec.name : spec.stale;
-  std::string key = owner + ":" + command->kind + std::to_string(choose_key());
-  load_.touched_.insert(key);
-  return command->make(std::move(key), command->writes ? unique_value() : std::string());
+  const auto key = [&] {
+    return *load_.touched_.insert(owner + ":" + command->kind + std::to_string(choose_key())).first;
+  };
+  return make_commands(*command, {key, [this] { return unique_value(); },
+                                  [this](std::uint64_t bound) { return below(forms_.next(), bound); }});
 }
 
 void LoadClient::issue() {
@@ -83,14 +86,16 @@ void LoadClient::issue() {
     connect();
   }
   LoadContext& context = load_.context_;
-  Issued issued;
-  issued.command = choose();
-  issued.id = context.recorder.invoke(load_.spec_.name, identity_, connection_, node_, issued.command, now());
-  issued.deadline = context.timeline.plan(now() + load_.spec_.timeout, [this] { timed_out(); });
-  if (open_) {
-    send(std::move(issued));
-  } else {
-    waiting_.push_back(std::move(issued));
+  for (Words& command : choose()) {
+    Issued issued;
+    issued.id = context.recorder.invoke(load_.spec_.name, identity_, connection_, node_, command, now());
+    issued.command = std::move(command);
+    issued.deadline = context.timeline.plan(now() + load_.spec_.timeout, [this] { timed_out(); });
+    if (open_) {
+      send(std::move(issued));
+    } else {
+      waiting_.push_back(std::move(issued));
+    }
   }
 }
 
@@ -114,6 +119,10 @@ NodeId LoadClient::first_node() {
   }
   if (stays()) {
     return nodes[number_ % nodes.size()].id;
+  }
+  if (load_.spec_.on_all_nodes) {
+    const std::uint64_t first = below(load_.context_.chance.draw(load_.spec_.name, "node", 0), nodes.size());
+    return nodes[(first + number_) % nodes.size()].id;
   }
   return nodes[below(nodes_.next(), nodes.size())].id;
 }

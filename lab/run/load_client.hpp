@@ -36,7 +36,7 @@ class LoadClient final : public ConnectionOwner {
     Timeline::Id deadline = 0;
   };
 
-  std::vector<std::string> choose();
+  std::vector<Words> choose();
   std::uint64_t choose_key();
   std::string unique_value();
   Time now() const { return load_.context_.backend.now(); }
@@ -60,6 +60,7 @@ class LoadClient final : public ConnectionOwner {
   std::string name_;  // "L1/3", the entity of its chance
   ChanceStream commands_;
   ChanceStream keys_;
+  ChanceStream forms_;
   ChanceStream nodes_;
   ChanceStream pauses_;
   std::uint64_t values_ = 0;  // given out, each unique in the run

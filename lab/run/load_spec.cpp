@@ -117,6 +117,16 @@ Problem read_option(const std::string& key, const std::string& value, LoadSpec& 
 
 }  // namespace
 
+void fit_to_cluster(LoadSpec& spec, const script::ClusterSettings& cluster) {
+  spec.on_all_nodes = cluster.forward;
+  std::erase_if(spec.mix, [&](const LoadSpec::Share& share) {
+    return share.command->feature_level > cluster.feature_level;
+  });
+  if (spec.mix.empty()) {
+    spec.max_ops = 0;
+  }
+}
+
 tl::expected<double, std::string> parse_rate(const std::string& text) {
   if (text == "closed") {
     return 0.0;

@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "lab/run/load_commands.hpp"
+#include "lab/script/settings.hpp"
 #include "lab/time.hpp"
 #include "messages/ids.hpp"
 
@@ -46,9 +47,13 @@ struct LoadSpec {
   std::uint64_t max_ops = 100'000;
   std::uint64_t value_bytes = 16;
   bool zipf = false;
-  NodeId to;          // 0: any
-  std::string stale;  // empty: reads and writes like everybody
+  NodeId to;                  // 0: any
+  std::string stale;          // empty: reads and writes like everybody
+  bool on_all_nodes = false;  // its clients begin on one node after the other, not on any
 };
+
+/// Leaves out the commands that the cluster will never take. A load that has no others sends nothing.
+void fit_to_cluster(LoadSpec& spec, const script::ClusterSettings& cluster);
 
 /// The error says which option is wrong and what would be right.
 tl::expected<LoadSpec, std::string> parse_load(const std::string& name,

@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "lab/run/load_commands.hpp"
 #include "lab/run/selectors.hpp"
 #include "lab/script/values.hpp"
 
@@ -12,7 +13,6 @@ namespace kiwi::lab {
 namespace {
 
 using Nodes = std::vector<NodeId>;
-using Words = std::vector<std::string>;
 
 /// Clients that ask: commands of one go one after the other, so that some are under way at a time.
 constexpr std::uint64_t kClients = 3;

@@ -114,6 +114,7 @@ class Run {
         state_.fail(Outcome::error, "script", spec.error());
         return false;
       }
+      fit_to_cluster(*spec, state_.settings);
       LoadContext context{state_.backend, state_.switchboard, state_.timeline, state_.recorder,
                           state_.chance};
       state_.loads.emplace(load.name, std::make_unique<Load>(context, std::move(*spec)));

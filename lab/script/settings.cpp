@@ -132,6 +132,11 @@ constexpr ValueSpec kCluster[] = {
      .choices = "quorum|lease",
      .fallback = "quorum",
      .summary = "how the nodes make sure that they lead when they serve a read: a round, or a lease"},
+    {.name = "follower-mode",
+     .type = choice,
+     .choices = "redirect|forward",
+     .fallback = "redirect",
+     .summary = "forward: every node serves its clients, and those of a load are spread over all nodes"},
     {.name = "run", .type = duration, .fallback = "0", .summary = "the run lasts at least so long"},
     {.name = "settle",
      .type = duration,
@@ -168,11 +173,17 @@ constexpr ValueSpec kLoad[] = {
      .most = 100000},
     {.name = "mix",
      .type = weights,
-     .choices = "get|set|getset|del|incr|decr|count|getx|setnx|setxx|delx",
+     .choices = "get|set|getset|del|incr|decr|count|getx|setnx|setxx|delx|hashes|lists|sets|zsets|streams|"
+                "bitmaps|hyperloglogs|databases|overbudget",
      .fallback = "\"get 50, set 50\"",
      .summary = "commands with weights: get set getset del on registers with unique values, incr decr count "
                 "on counters, "
-                "getx setnx setxx delx on registers that are written on a condition"},
+                "getx setnx setxx delx on registers that are written on a condition. The others are left out "
+                "below feature level 3: "
+                "hashes lists sets zsets streams bitmaps hyperloglogs draw among the commands of a type, "
+                "databases among those on "
+                "databases 1 to 3, overbudget among those that fail for their cost; these are judged by the "
+                "digests"},
     {.name = "rate",
      .type = rate,
      .choices = "closed",
@@ -312,6 +323,7 @@ ClusterSettings cluster_settings(const Scenario& scenario) {
   if (const auto level = values["feature-level"]; !level.empty())
     s.feature_level = static_cast<std::uint16_t>(checked(read_number(level)));
   s.lease = values["reads"] == "lease";
+  s.forward = values["follower-mode"] == "forward";
   s.run = checked(read_duration(values["run"]));
   s.settle = checked(read_duration(values["settle"]));
   s.progress = checked(read_duration(values["progress"]));

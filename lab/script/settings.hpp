@@ -60,6 +60,7 @@ struct ClusterSettings {
   std::uint64_t log_laggard = 0;    // bytes of log that wait for a follower that lags
   std::uint64_t snapshot_rate = 0;  // bytes per second that a node sends; 0: no limit
   bool lease = false;               // reads by lease; raft::Options::lease
+  bool forward = false;             // follower-mode=forward; ReplicaOptions::forward
   Time run{0};                      // the run lasts at least this long
   Time settle{0};                   // after the last fault ended: the longest wait until all is well
   Time progress{0};                 // the longest wait of a healthy majority while faults stay; 0: any

@@ -36,7 +36,8 @@ inline constexpr std::string_view kFileClasses =
 /// an InstallSnapshotRequest is a `snapshot`.
 inline constexpr std::string_view kMessageKinds =
     "any|append|append-reply|vote|vote-reply|pre-vote|pre-vote-reply|heartbeat|heartbeat-reply|snapshot|"
-    "snapshot-reply|snapshot-fetch|snapshot-part|timeout-now";
+    "snapshot-reply|snapshot-fetch|snapshot-part|timeout-now|forward|forward-rejection|read-index|admin|"
+    "admin-reply";
 /// Calls on files that faults and `when disk` can name.
 inline constexpr std::string_view kDiskCalls = "any|read|write|sync|sync-dir|create|rename|remove";
 

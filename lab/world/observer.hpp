@@ -71,7 +71,7 @@ class Observer {
   virtual void log_flushed(NodeId node, const LogStoreSeen& seen) = 0;
 
   // --- the state machine
-  virtual void applied(NodeId node, const std::vector<Entry>& entries, const std::vector<Reply>& replies) = 0;
+  virtual void applied(NodeId node, const std::vector<Entry>& entries, const ApplyResult& result) = 0;
   virtual void queried(NodeId node, Index applied, const StateQuery& query, const StateAnswer& answer) = 0;
   /// True: digest() should be told what is applied now.
   virtual bool wants_digest(NodeId node, Index applied) = 0;

@@ -50,7 +50,7 @@ class SimStateMachine final : public StateMachine {
   Result<ApplyResult> apply(const std::vector<Entry>& entries) override {
     auto result = inner_->apply(entries);
     if (result && observer_ != nullptr) {
-      observer_->applied(node_, entries, result->replies);
+      observer_->applied(node_, entries, *result);
       if (observer_->wants_digest(node_, entries.back().id.index))
         tell_digest(false);
       look_at_tables();
@@ -69,7 +69,7 @@ class SimStateMachine final : public StateMachine {
       return std::nullopt;
     auto done = inner_->apply_at_once(entries);
     if (done && observer_ != nullptr) {
-      observer_->applied(node_, entries, done->result.replies);
+      observer_->applied(node_, entries, done->result);
       if (observer_->wants_digest(node_, entries.back().id.index))
         tell_digest(false);
       look_at_tables();

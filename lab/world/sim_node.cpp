@@ -181,6 +181,7 @@ NodeStart SimNode::node_start(OpenedReplica opened) {
   r.request_timeout_ms = static_cast<std::uint32_t>(options_.request_timeout.count());
   r.raft.formats = options_.max_feature_level;
   r.raft.lease = options_.lease;
+  r.forward = options_.forward;
   r.unix_clock_ms = [this] { return time_.unix_ms(host_.world_now()); };
   r.steady_clock_us = [this] { return time_.steady_us(host_.world_now()); };
   r.prompt_log = happens(ChanceStream(options_.seed, entity(), "prompt log").at(life_), 0.5);

@@ -64,6 +64,8 @@ struct WorldOptions {
   std::uint64_t snapshot_bytes_per_second = 0;
   /// raft::Options::lease, measured with each node's own steady clock.
   bool lease = false;
+  /// ReplicaOptions::forward.
+  bool forward = false;
   std::uint16_t max_feature_level = kNewestFeatureLevel;
   /// ReplicaOptions::disk_reserve_bytes. 0: the disks' room is not looked at.
   std::uint64_t disk_reserve_bytes = 0;

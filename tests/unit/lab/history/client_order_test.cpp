@@ -36,6 +36,19 @@ Kind kind_of(const CheckResult& result) {
   return result.findings.empty() ? Kind::not_linearizable : result.findings[0].kind;
 }
 
+TEST(Databases, WhatAConnectionDoesInAnotherOneLeavesTheKeysOfTheFirstAlone) {
+  const auto after_flush = [](const char* database, const char* flush) {
+    return check(history_of({operation(1, 1, 1, 2, {"SET", "k", "a"}, Reply::ok()),
+                             operation(2, 2, 3, 4, {"SELECT", database}, Reply::ok()),
+                             operation(3, 2, 5, 6, {flush}, Reply::ok()),
+                             operation(4, 1, 7, 8, {"GET", "k"}, bulk("a"))}))
+        .verdict;
+  };
+  EXPECT_EQ(after_flush("1", "FLUSHDB"), Verdict::pass);
+  EXPECT_EQ(after_flush("0", "FLUSHDB"), Verdict::fail);
+  EXPECT_EQ(after_flush("1", "FLUSHALL"), Verdict::fail);
+}
+
 TEST(Sessions, AStaleReadThatWasAskedForPassesButGoingBackDoesNot) {
   std::vector<Operation> story = {operation(1, 1, 1, 2, {"SET", "k", "a"}, Reply::ok()),
                                   operation(2, 1, 3, 4, {"SET", "k", "b"}, Reply::ok()),

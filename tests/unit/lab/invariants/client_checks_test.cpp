@@ -1,3 +1,4 @@
+#include "messages/codec.hpp"
 #include "tests/unit/lab/invariants/scene.hpp"
 
 namespace kiwi::lab::invariants::test {
@@ -29,8 +30,8 @@ struct ClientChecksTest : testing::Test {
     s.clients.answered(connection, n1, a);
   }
   /// Entry 2, on the synced logs of these besides the leader.
-  void apply(const std::string& payload, const std::vector<NodeId>& others = {n2},
-             Reply reply = Reply::ok()) {
+  void apply(const std::string& payload, const std::vector<NodeId>& others = {n2}, Reply reply = Reply::ok(),
+             const std::vector<SkippedWrite>& skipped = {}) {
     auto& c = s.core(n1);
     const auto e = entry(1, c.log.size() + 1, payload);
     c.log.push_back(Term(1));
@@ -44,7 +45,10 @@ struct ClientChecksTest : testing::Test {
           f.match = e.id.index;
     }
     s.commit(n1, e.id.index.value);
-    s.clients.applied(n1, {e}, {std::move(reply)});
+    s.clients.applied(n1, {e}, {std::move(reply)}, skipped);
+  }
+  static std::string forwarded(NodeId from, std::uint64_t sequence, const std::string& payload) {
+    return with_session({from, Index(1), sequence, 1}, Bytes::copy_of(payload)).str();
   }
   void query(const std::string& payload, std::uint64_t applied, Reply reply) {
     StateQuery q;
@@ -67,6 +71,48 @@ TEST_F(ClientChecksTest, a_write_and_a_read_are_done) {
   s.clients.replied(1, Reply::bulk(std::string("v")));
   s.clients.gone(1);
   EXPECT_EQ(s.broken(), 0) << s.what();
+}
+
+// --- sessions
+
+TEST_F(ClientChecksTest, a_forwarded_write_and_a_read_in_the_log_are_done) {
+  ask(0, CommandMode::write, "set k v");
+  ask(1, CommandMode::read, "get k");
+  apply(forwarded(n1, 1, "set k v"));
+  apply(forwarded(n1, 1, "set k v"), {n2}, Reply::nil(), {{Index(3), false}});
+  apply(forwarded(n1, 2, "get k"), {n2}, Reply::bulk(std::string("v")));
+  answer(0, AnswerKind::done);
+  answer(1, AnswerKind::done, Reply::bulk(std::string("v")));
+  EXPECT_EQ(s.broken(), 0) << s.what();
+}
+
+TEST_F(ClientChecksTest, a_forwarded_write_is_executed_twice) {
+  apply(forwarded(n1, 1, "incr k"));
+  apply(forwarded(n1, 1, "incr k"));
+  EXPECT_EQ(s.broken(), 53) << s.what();
+}
+
+TEST_F(ClientChecksTest, a_write_is_answered_from_a_skipped_copy) {
+  ask(0, CommandMode::write, "set k v");
+  apply(forwarded(n1, 2, "set k v"), {n2}, Reply::nil(), {{Index(2), false}});
+  answer(0, AnswerKind::done, Reply::nil());
+  EXPECT_EQ(s.broken(), 21) << s.what();
+}
+
+TEST_F(ClientChecksTest, a_write_is_answered_from_that_of_another_node) {
+  ask(0, CommandMode::write, "del k");
+  apply(forwarded(n2, 1, "del k"));
+  answer(0, AnswerKind::done);
+  EXPECT_EQ(s.broken(), 21) << s.what();
+}
+
+TEST_F(ClientChecksTest, a_refused_write_may_be_skipped_but_not_executed) {
+  ask(0, CommandMode::write, "set k v");
+  answer(0, AnswerKind::no_leader);
+  apply(forwarded(n1, 2, "set k v"), {n2}, Reply::nil(), {{Index(2), false}});
+  EXPECT_EQ(s.broken(), 0) << s.what();
+  apply(forwarded(n1, 2, "set k v"));
+  EXPECT_EQ(s.broken(), 26) << s.what();
 }
 
 // --- 21

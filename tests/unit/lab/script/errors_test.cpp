@@ -89,7 +89,8 @@ INSTANTIATE_TEST_SUITE_P(
         Case{"at 1s hold n1 -> n2 votes",
              "21: expected one of any, append, append-reply, vote, vote-reply, pre-vote, pre-vote-reply, "
              "heartbeat, "
-             "heartbeat-reply, snapshot, snapshot-reply, snapshot-fetch, snapshot-part or timeout-now for "
+             "heartbeat-reply, snapshot, snapshot-reply, snapshot-fetch, snapshot-part, timeout-now, "
+             "forward, forward-rejection, read-index, admin or admin-reply for "
              "'kind', not "
              "'votes'",
              "did you mean 'vote'?"},
@@ -135,7 +136,8 @@ INSTANTIATE_TEST_SUITE_P(
         Case{"when msg apend n1 -> n2 crash n1",
              "10: expected one of any, append, append-reply, vote, vote-reply, pre-vote, pre-vote-reply, "
              "heartbeat, "
-             "heartbeat-reply, snapshot, snapshot-reply, snapshot-fetch, snapshot-part or timeout-now for "
+             "heartbeat-reply, snapshot, snapshot-reply, snapshot-fetch, snapshot-part, timeout-now, "
+             "forward, forward-rejection, read-index, admin or admin-reply for "
              "'kind', not "
              "'apend'",
              "did you mean 'append'?"},
@@ -157,7 +159,8 @@ INSTANTIATE_TEST_SUITE_P(
              ""},
         Case{"cluster loss=0.1", "9: with net=stream no frame is lost or doubled", ""},
         Case{"load L3 mix=\"get 5, gut 5\"",
-             "13: expected weights of get, set, getset, del, incr, decr, count, getx, setnx, setxx and delx, "
+             "13: expected weights of get, set, getset, del, incr, decr, count, getx, setnx, setxx, delx, "
+             "hashes, lists, sets, zsets, streams, bitmaps, hyperloglogs, databases and overbudget, "
              "such as "
              "\"get 50, set 50\" for 'mix', not 'get 5, gut 5'",
              ""},
