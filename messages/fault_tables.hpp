@@ -99,6 +99,8 @@ struct MutantRow {
   X(duplicate_executed,          "K97", "a forwarded write that was sent twice is executed twice")                          \
   X(watch_ignores_expiry,        "K98", "EXEC runs although a watched key has expired")                                     \
   X(follower_read_early,         "K99", "a follower reads before it has applied the read index")                            \
+  X(script_half_applied,         "K100", "an entry that runs over its budget keeps what it has changed")                    \
+  X(popped_after_timeout,        "K101", "a blocked client's timeout does not await the pop that is in flight")             \
   X(always_wrong,                "K19", "the canary: every 50th answer to a read of a string is another one")
 
 struct MarkRow {

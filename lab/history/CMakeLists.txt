@@ -11,10 +11,15 @@ kiwi_library(lab_history
     json_text.cpp
     judge.cpp
     key_model.cpp
+    list_history.cpp
     operation.cpp
+    order_graph.cpp
     prepare.cpp
+    queues.cpp
     redis_commands.cpp
     search.cpp
+    subscriptions.cpp
+    transactions.cpp
     zones.cpp
   LINK kiwi::messages tl::expected)
 # Debian's nlohmann-json3-dev; headers only, and only inside.

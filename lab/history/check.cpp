@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "lab/history/client_order.hpp"
@@ -9,6 +10,10 @@
 #include "lab/history/explain.hpp"
 #include "lab/history/judge.hpp"
 #include "lab/history/prepare.hpp"
+#include "lab/history/queues.hpp"
+#include "lab/history/subscriptions.hpp"
+#include "lab/history/transactions.hpp"
+#include "lab/pushed_message.hpp"
 
 namespace kiwi::lab::history {
 namespace {
@@ -23,6 +28,8 @@ class Check {
     for (auto& finding : prepared_.findings) report(std::move(finding));
     report(check_replies(history_));
     report(check_commit_order(history_, prepared_));
+    if (options_.linearizable)
+      judge_lists_and_messages();
     // Small keys first: one that eats the budget takes nothing from the others.
     std::vector<KeyHistory*> keys;
     for (auto& [name, key] : prepared_.keys) keys.push_back(&key);
@@ -46,6 +53,27 @@ class Check {
     auto& counts = result_.statistics.checkers[std::string(checker)];
     ++counts.keys;
     counts.operations += key.operations.size();
+  }
+
+  void judge_lists_and_messages() {
+    const auto& lists = prepared_.lists;
+    report(lists.wrong_reply ? lists.wrong_reply : check_transactions(lists));
+    for (const auto key : lists.queues) report(check_queue(lists, key));
+    std::set<std::string_view> counted;
+    for (const auto& transaction : lists.transactions) {
+      for (const auto& step : transaction.steps) {
+        if (!lists.judges(step.key))
+          continue;
+        auto& counts =
+            result_.statistics.checkers[lists.queues.contains(step.key) ? "queues" : "transactions"];
+        counts.keys += counted.insert(step.key).second ? 1 : 0;
+        ++counts.operations;
+      }
+    }
+    report(check_subscriptions(history_, prepared_));
+    for (const auto& pushed : history_.surplus_replies())
+      if (is_pushed_message(pushed.reply))
+        ++result_.statistics.checkers["subscriptions"].operations;
   }
 
   void judge_key(KeyHistory& key) {
@@ -136,7 +164,7 @@ class Check {
       return give(Verdict::vacuous, "",
                   "only " + number(s.overlapping) + " operations overlapped another one, " +
                       number(options_.min_overlapping) + " are asked for");
-    if (s.keys == s.keys_not_checked)
+    if (s.checkers.empty())
       return give(Verdict::vacuous, "", "no key was checked");
     if (s.keys_out_of_budget > 0)
       return give(
@@ -200,6 +228,10 @@ std::string_view to_string(Kind kind) {
       return "reply order";
     case Kind::commit_order:
       return "commit order";
+    case Kind::not_serializable:
+      return "not serializable";
+    case Kind::message_order:
+      return "message order";
   }
   return "?";
 }
@@ -212,6 +244,7 @@ int invariant_number(Kind kind) {
       return 23;
     case Kind::session_went_back:
     case Kind::connection_order:
+    case Kind::message_order:
       return 24;
     case Kind::reply_order:
     case Kind::wrong_reply:
@@ -223,6 +256,7 @@ int invariant_number(Kind kind) {
     case Kind::not_linearizable:
     case Kind::stale_read:
     case Kind::commit_order:
+    case Kind::not_serializable:
       break;
   }
   return 18;

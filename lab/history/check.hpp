@@ -36,6 +36,8 @@ enum class Kind : std::uint8_t {
   connection_order,      // commands of one connection took effect in another order than they were sent
   reply_order,           // replies on a connection not in the order of the requests, skipped, or unasked for
   commit_order,          // an operation that began after another one returned has a smaller log index
+  not_serializable,      // no order of the transactions that agrees with real time explains the replies
+  message_order,         // subscribers saw different orders, or one missed a message
 };
 std::string_view to_string(Kind kind);
 /// The invariant of docs/testing.md that is broken.
@@ -63,17 +65,17 @@ struct Options {
 /// A broken promise.
 struct Finding {
   Kind kind = Kind::not_linearizable;
-  std::string checker;  // "zones", "counter", "search", "durability", "sessions", "replies", "commit order"
+  std::string checker;  // "zones", "counter", "search", "durability", "sessions", "replies", "queues", ...
   std::string key;      // empty: not about one key
   std::string what;     // one sentence
   /// The smallest impossible part that was found, in the order of the calls. The times, replies and outcomes
   /// of these alone, whatever the others did, cannot be.
-  std::vector<Operation> operations;
+  std::vector<Operation> operations = {};
   /// Further operations on the key that are part of the proof only as "may have happened at any time or
   /// never".
   std::uint64_t others = 0;
   /// All of it as text for people, several lines.
-  std::string explanation;
+  std::string explanation = {};
 };
 
 struct CheckerCount {

@@ -7,6 +7,7 @@
 
 #include "lab/history/explain.hpp"
 #include "lab/history/judge.hpp"
+#include "lab/pushed_message.hpp"
 
 namespace kiwi::lab::history {
 namespace {
@@ -213,8 +214,9 @@ std::optional<Finding> check_session(const History& history, const KeyHistory& k
 }
 
 std::optional<Finding> check_replies(const History& history) {
-  if (!history.surplus_replies().empty()) {
-    const auto& surplus = history.surplus_replies().front();
+  for (const auto& surplus : history.surplus_replies()) {
+    if (is_pushed_message(surplus.reply))
+      continue;
     return found(Kind::reply_order, "replies", "",
                  "connection " + std::to_string(surplus.connection) +
                      " got a reply that nobody had asked for: " + describe(surplus.reply),

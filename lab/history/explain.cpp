@@ -285,6 +285,12 @@ Finding explain(const History& history, KeyHistory& key, const KeyVerdict& verdi
   return Explanation(history, key, steps).run(verdict);
 }
 
+Finding finding_about(const History& history, const std::set<std::size_t>& origins, Finding finding) {
+  for (const auto origin : origins) finding.operations.push_back(history.operations()[origin]);
+  finding.explanation = explanation_text(finding);
+  return finding;
+}
+
 std::string explanation_text(const Finding& finding) {
   auto text = finding.what + "\n";
   for (const auto& operation : finding.operations) text += "  " + describe(operation) + "\n";

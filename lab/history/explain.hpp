@@ -8,6 +8,7 @@
 // rest.
 
 #include <cstdint>
+#include <set>
 
 #include "lab/history/check.hpp"
 #include "lab/history/judge.hpp"
@@ -16,6 +17,9 @@ namespace kiwi::lab::history {
 
 /// Requires: judge() called `key` bad with `verdict`. Spends at most `steps` on making the part small.
 Finding explain(const History& history, KeyHistory& key, const KeyVerdict& verdict, std::uint64_t steps);
+
+/// Completes `finding` with the operations at these positions of the history, and the explanation.
+Finding finding_about(const History& history, const std::set<std::size_t>& origins, Finding finding);
 
 /// "what", then one line for each operation, then the others.
 std::string explanation_text(const Finding& finding);

@@ -18,6 +18,12 @@ using Place = std::int64_t;
 /// The return of an operation that never returned: it may take effect at any time after its call, or never.
 inline constexpr Place kNever = std::numeric_limits<Place>::max();
 
+/// When an operation was called and returned, among all events. `ret` is kNever unless it is done.
+struct Span {
+  Place call = 0;
+  Place ret = kNever;
+};
+
 /// A value of a key, by number; see Values. States are values.
 using ValueId = std::uint32_t;
 inline constexpr ValueId kAbsent = 0;

@@ -57,6 +57,12 @@ struct Operation {
   friend bool operator==(const Operation&, const Operation&) = default;
 };
 
+/// It was rejected, or its reply is an error.
+inline bool has_failed(const Operation& operation) {
+  return operation.outcome == Outcome::not_done ||
+         (operation.outcome == Outcome::done && operation.reply && operation.reply->is_error());
+}
+
 /// One line for people: "#17 client 3 at n2  0.120000s .. 0.125000s  SET k1 v17 -> OK".
 std::string describe(const Operation& operation);
 /// As redis-cli would show it, in one line, cut at about 60 characters.

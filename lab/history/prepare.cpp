@@ -43,9 +43,7 @@ std::vector<bool> in_other_databases(const std::vector<Operation>& operations) {
   std::vector<bool> elsewhere;
   for (const auto& o : operations) {
     const auto name = command_name(o);
-    const bool failed =
-        o.outcome == Outcome::not_done || (o.outcome == Outcome::done && o.reply && o.reply->is_error());
-    if (name == "select" && o.command.size() == 2 && o.connection != 0 && !failed)
+    if (name == "select" && o.command.size() == 2 && o.connection != 0 && !has_failed(o))
       has_left[o.connection] = o.command[1] != "0";
     elsewhere.push_back(has_left[o.connection] && name != "flushall");
   }
@@ -66,17 +64,13 @@ Finding answered_twice(const Operation& first, const Operation& second) {
 class Preparation {
  public:
   Preparation(const History& history, const Options& options)
-      : operations_(history.operations()), options_(options) {}
+      : history_(history), operations_(history.operations()), options_(options) {}
 
   Prepared run() {
     prepared_.spans = place(operations_);
     prepared_.merged_away.resize(operations_.size());
     merge_attempts();
-    parsed_.reserve(operations_.size());
-    prepared_.elsewhere = in_other_databases(operations_);
-    for (std::size_t i = 0; i < operations_.size(); ++i)
-      parsed_.push_back(prepared_.elsewhere[i] ? ParsedCommand{CommandKind::no_effect, {}}
-                                               : parse_command(operations_[i]));
+    parse();
     choose_keys();
     for (std::uint32_t i = 0; i < operations_.size(); ++i)
       if (!prepared_.merged_away[i])
@@ -111,6 +105,36 @@ class Preparation {
     }
   }
 
+  void parse() {
+    auto left_out = in_other_databases(operations_);
+    for (std::size_t i = 0; i < operations_.size(); ++i) {
+      parsed_.push_back(left_out[i] ? ParsedCommand{CommandKind::no_effect, {}}
+                                    : parse_command(operations_[i]));
+      prepared_.statistics.operations_not_checked += left_out[i] ? 1 : 0;
+      left_out[i] = left_out[i] || prepared_.merged_away[i];
+    }
+    prepared_.lists = list_history(history_, prepared_.spans, left_out);
+    take_lists(prepared_.lists);
+  }
+
+  /// Keeps those of the chosen load, and takes their commands from the checkers of single keys.
+  void take_lists(ListHistory& lists) {
+    std::set<std::string_view> wanted;
+    for (const auto& transaction : lists.transactions)
+      for (const auto& step : transaction.steps)
+        if (options_.load.empty() || operations_[step.origin].load == options_.load)
+          wanted.insert(step.key);
+    for (auto* keys : {&lists.lists, &lists.queues})
+      std::erase_if(*keys, [&](std::string_view key) { return !wanted.contains(key); });
+    std::map<std::size_t, bool> all_judged;  // by operation: a script has several keys
+    for (const auto& transaction : lists.transactions)
+      for (const auto& step : transaction.steps)
+        all_judged.try_emplace(step.origin, true).first->second &= lists.judges(step.key);
+    for (const auto& [origin, judged] : all_judged)
+      if (judged)
+        parsed_[origin] = {CommandKind::no_effect, {}};
+  }
+
   void choose_keys() {
     for (std::size_t i = 0; i < operations_.size(); ++i) {
       const bool wanted = options_.load.empty() || operations_[i].load == options_.load;
@@ -126,7 +150,6 @@ class Preparation {
   void distribute(std::uint32_t i) {
     const auto& operation = operations_[i];
     count(operation);
-    prepared_.statistics.operations_not_checked += prepared_.elsewhere[i] ? 1 : 0;
     switch (parsed_[i].kind) {
       case CommandKind::no_effect:
         return;
@@ -213,7 +236,7 @@ class Preparation {
   void finish() {
     auto& s = prepared_.statistics;
     s.clients = clients_.size();
-    s.keys = prepared_.keys.size();
+    s.keys = prepared_.keys.size() + prepared_.lists.lists.size() + prepared_.lists.queues.size();
     s.commands_not_understood.assign(commands_.begin(), commands_.end());
     std::vector<bool> overlaps(operations_.size());
     for (auto& [name, key] : prepared_.keys) {
@@ -237,6 +260,7 @@ class Preparation {
     }
   }
 
+  const History& history_;
   const std::vector<Operation>& operations_;
   const Options& options_;
   std::vector<ParsedCommand> parsed_;

@@ -9,14 +9,9 @@
 
 #include "lab/history/check.hpp"
 #include "lab/history/key_model.hpp"
+#include "lab/history/list_history.hpp"
 
 namespace kiwi::lab::history {
-
-/// When an operation was called and returned, among all events. `ret` is kNever unless it is done.
-struct Span {
-  Place call = 0;
-  Place ret = kNever;
-};
 
 struct Prepared {
   /// Beside History::operations(). Events of the same instant overlap, unless all operations of the history
@@ -24,8 +19,8 @@ struct Prepared {
   std::vector<Span> spans;
   /// Beside History::operations(): another attempt at the same (session, serial) stands for this one.
   std::vector<bool> merged_away;
-  /// Beside History::operations(): it concerns a database other than 0. Those are not checked.
-  std::vector<bool> elsewhere;
+  /// Its lists and queues are not among `keys`.
+  ListHistory lists;
   /// By key, so in an order that does not depend on anything else.
   std::map<std::string, KeyHistory> keys;
   /// Keys that operations of the chosen load touch.

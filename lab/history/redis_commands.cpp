@@ -28,7 +28,6 @@ std::optional<std::int64_t> integer(std::string_view text) {
   return number;
 }
 
-bool is_nil(const Reply& reply) { return reply.type == Type::nil || reply.type == Type::nil_array; }
 bool begins(const Reply& reply, std::string_view text) {
   return reply.text.view().substr(0, text.size()) == text;
 }

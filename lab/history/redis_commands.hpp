@@ -41,6 +41,10 @@ struct ParsedCommand {
   std::vector<KeyPart> parts;
 };
 
+inline bool is_nil(const Reply& reply) {
+  return reply.type == Reply::Type::nil || reply.type == Reply::Type::nil_array;
+}
+
 /// In lower case; empty if it has no words.
 std::string command_name(const Operation& operation);
 

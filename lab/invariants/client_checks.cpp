@@ -5,6 +5,7 @@
 
 #include "lab/invariants/core_checks.hpp"
 #include "lab/invariants/texts.hpp"
+#include "lab/pushed_message.hpp"
 #include "messages/codec.hpp"
 
 namespace kiwi::lab::invariants {
@@ -172,7 +173,7 @@ void ClientChecks::refused(const Slot& slot) {
 
 void ClientChecks::replied(ConnectionId connection, const Reply& reply) {
   const auto found = connections_.find(connection);
-  if (found == connections_.end())
+  if (found == connections_.end() || is_pushed_message(reply))
     return;
   auto& c = found->second;
   const auto number = c.replied++;

@@ -12,6 +12,7 @@
 #include "lab/invariants/invariant.hpp"
 #include "lab/invariants/ledger.hpp"
 #include "lab/world/observer.hpp"
+#include "messages/client.hpp"
 
 namespace kiwi::lab::invariants {
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "lab/pushed_message.hpp"
 #include "lab/run/reply_kind.hpp"
 #include "lab/run/selectors.hpp"
 #include "messages/assert.hpp"
@@ -36,7 +37,7 @@ class Commands::Client final : public ConnectionOwner {
     send();
   }
   void on_reply(ConnectionId connection, const Reply& reply) override {
-    if (operation_ == 0) {
+    if (operation_ == 0 || is_pushed_message(reply)) {
       owner_.recorder_.surplus(connection, reply, now());
       return;
     }

@@ -79,6 +79,9 @@ class Judge {
     for (const history::Marker& marker : run_.recorder.history().markers()) {
       fresh.mark(marker.name, marker.at);
     }
+    for (const history::SurplusReply& surplus : run_.recorder.history().surplus_replies()) {
+      fresh.surplus(surplus.connection, surplus.at, surplus.reply);
+    }
     take(history::check(fresh, options), "");
     options.linearizable = false;
     for (const std::string& load : stale) {
@@ -106,6 +109,12 @@ class Judge {
       run_.fail(Outcome::fail, "clients", result.why);
     }
     auto& figures = run_.record.figures;
+    for (const char* checker : {"transactions", "queues", "subscriptions"}) {
+      if (const auto used = result.statistics.checkers.find(checker);
+          used != result.statistics.checkers.end()) {
+        figures[std::string("checked of ") + checker] += used->second.operations;
+      }
+    }
     figures["keys"] += result.statistics.keys;
     figures["operations overlapping others"] += result.statistics.overlapping;
     figures["keys not read at the end"] += result.statistics.keys_not_read_finally;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lab/pushed_message.hpp"
 #include "lab/run/reply_kind.hpp"
 #include "messages/assert.hpp"
 
@@ -74,6 +75,9 @@ std::vector<Words> LoadClient::choose() {
   const LoadSpec& spec = load_.spec_;
   const std::string& owner = spec.stale.empty() ? spec.name : spec.stale;
   const auto key = [&] {
+    if (command->kind == kChannelKind) {
+      return "channel" + std::to_string(choose_key());
+    }
     return *load_.touched_.insert(owner + ":" + command->kind + std::to_string(choose_key())).first;
   };
   return make_commands(*command, {key, [this] { return unique_value(); },
@@ -156,7 +160,7 @@ void LoadClient::on_reply(ConnectionId connection, const Reply& reply) {
     return;
   }
   Recorder& recorder = load_.context_.recorder;
-  if (in_flight_.empty()) {
+  if (in_flight_.empty() || is_pushed_message(reply)) {
     recorder.surplus(connection, reply, now());
     return;
   }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "lab/history/list_history.hpp"
+
 namespace kiwi::lab {
 namespace {
 
@@ -67,6 +69,24 @@ const std::vector<LoadCommand> kCommands = {
      true,
      {"SETBIT $key 4000000000 1 ; GETSET $key $value", "SETBIT $key 4000000000 1 ; BITOP NOT $other $key"},
      kFeatureLevel3},
+    {"multi",
+     't',
+     true,
+     {"MULTI ; RPUSH $key $value ; RPUSH $other $value ; EXEC",
+      "MULTI ; LRANGE $key 0 -1 ; RPUSH $other $value ; EXEC",
+      "MULTI ; RPUSH $key $value ; LRANGE $other 0 -1 ; RPUSH $other $value ; LRANGE $key 0 -1 ; EXEC",
+      "MULTI ; LRANGE $key 0 -1 ; LRANGE $other 0 -1 ; EXEC", "RPUSH $key $value", "LRANGE $key 0 -1",
+      "MULTI ; RPUSH $key $value ; SADD lab:set 1 ; SRANDMEMBER lab:set -9000000000 ; EXEC"},
+     kFeatureLevel3},
+    {"eval",
+     't',
+     true,
+     {"EVAL $append 2 $key $other $value $value", "EVAL $overbudget 2 $key $other $value $value"},
+     kFeatureLevel3},
+    {"push", 'q', true, {"RPUSH $key $value"}, kFeatureLevel3},
+    {"pop", 'q', true, {"BLPOP $key 0.01", "BLPOP $key 0.1", "BLPOP $key 0.5"}, kFeatureLevel3},
+    {"publish", kChannelKind, true, {"PUBLISH $key $value"}, kFeatureLevel3},
+    {"subscribe", kChannelKind, true, {"SUBSCRIBE $key"}, kFeatureLevel3},
 };
 
 void add_pairs(Words& words, const FormSources& sources) {
@@ -88,7 +108,9 @@ std::string filled(std::string_view word, const std::string& key, const FormSour
     return std::to_string(sources.below(kFormNumbers));
   if (word == "$db")
     return std::to_string(1 + sources.below(kOtherDatabases));
-  return std::string(word);
+  if (word == "$append")
+    return std::string(history::kAppendScript);
+  return std::string(word == "$overbudget" ? history::kOverBudgetScript : word);
 }
 
 }  // namespace
@@ -124,6 +146,8 @@ Words final_read_of(std::string key) {
   const char kind = key.at(key.rfind(':') + 1);
   if (kind == 'k' || kind == 'c' || kind == 'x')
     return {"GET", std::move(key)};
+  if (kind == 't' || kind == 'q')
+    return {"LRANGE", std::move(key), "0", "-1"};
   return {};
 }
 

@@ -15,6 +15,9 @@ namespace kiwi::lab {
 
 using Words = std::vector<std::string>;
 
+/// Channels are not keys: all loads share them.
+inline constexpr char kChannelKind = 'n';
+
 struct LoadCommand {
   std::string_view word;  // in `mix`
   char kind;              // of its keys; k: registers with unique values, c: counters, x: by NX and XX, ...
@@ -23,6 +26,7 @@ struct LoadCommand {
   ///   $key      the same key throughout the form     $other   a key that is drawn anew
   ///   $value    unique in the run                    $number  0 to 49
   ///   $db       a database other than 0              $pairs   numbers and long values, a page of them
+  ///   $append, $overbudget  the scripts of lab/history/list_history.hpp
   std::vector<std::string_view> forms;
   std::uint16_t feature_level = kBaseFeatureLevel;
 };

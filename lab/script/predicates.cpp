@@ -180,7 +180,9 @@ std::vector<PredicateRow> rows_of_run() {
        .parameter = ParameterKind::loads,
        .where = kInFinally,
        .summary = "the history of each key of these loads has an order that explains every reply",
-       .help = "Operations with unknown outcome may have happened at any later time, or never.",
+       .help =
+           "Operations with unknown outcome may have happened at any later time, or never. Transactions must "
+           "be strictly serializable, queues lose and double nothing, and subscribers see one order.",
        .example = "linearizable(L1)"},
       {.name = "counter",
        .parameter = ParameterKind::loads,

@@ -174,16 +174,16 @@ constexpr ValueSpec kLoad[] = {
     {.name = "mix",
      .type = weights,
      .choices = "get|set|getset|del|incr|decr|count|getx|setnx|setxx|delx|hashes|lists|sets|zsets|streams|"
-                "bitmaps|hyperloglogs|databases|overbudget",
+                "bitmaps|hyperloglogs|databases|overbudget|multi|eval|push|pop|publish|subscribe",
      .fallback = "\"get 50, set 50\"",
-     .summary = "commands with weights: get set getset del on registers with unique values, incr decr count "
-                "on counters, "
-                "getx setnx setxx delx on registers that are written on a condition. The others are left out "
-                "below feature level 3: "
-                "hashes lists sets zsets streams bitmaps hyperloglogs draw among the commands of a type, "
-                "databases among those on "
-                "databases 1 to 3, overbudget among those that fail for their cost; these are judged by the "
-                "digests"},
+     .summary =
+         "commands with weights: get set getset del on registers with unique values, incr decr count on "
+         "counters, getx setnx setxx delx on registers that are written on a condition. The others are left "
+         "out below feature level 3. hashes lists sets zsets streams bitmaps hyperloglogs draw among the "
+         "commands of a type, databases among those on databases 1 to 3, overbudget among those that fail "
+         "for their cost; only the digests judge these. multi and eval append to lists and read them in "
+         "transactions and scripts; push and pop use lists as queues; publish and subscribe use channels "
+         "that all loads share, and subscribe needs a load of its own"},
     {.name = "rate",
      .type = rate,
      .choices = "closed",

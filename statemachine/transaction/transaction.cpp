@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <tuple>
 
+#include "messages/fault_points.hpp"
 #include "statemachine/engine/overlay.hpp"
 
 namespace kiwi {
@@ -68,7 +69,10 @@ Reply Transaction::run(Reply (*handler)(Transaction&, const RedisCommand&), cons
     undo();
     return Reply::error(std::string("ERR internal error, the command had no effect: ") + bug.what());
   } catch (...) {
-    undo();
+    if (KIWI_MUTANT(script_half_applied) && savepoint)
+      rows_.release(*savepoint);
+    else
+      undo();
     throw;
   }
 }

@@ -5,6 +5,7 @@ kiwi_test(lab_history_test
     definition_test.cpp
     json_lines_test.cpp
     large_history_test.cpp
+    lists_and_messages_test.cpp
     reference_store.cpp
     samples_test.cpp
     simulated_clients.cpp
