@@ -13,6 +13,8 @@ namespace kiwi::lab::invariants {
 namespace {
 /// What an answer may take beyond the node's own limit: its actors may be starved for seconds.
 constexpr std::uint64_t kPatienceTicks = 400;
+/// Of what a connection submits for itself, such as the end of its watches.
+constexpr std::uint64_t kSlotOfNoCommand = UINT64_MAX;
 
 std::string place_of(ConnectionId connection, std::uint64_t slot) {
   return "connection " + std::to_string(connection) + ", command " + std::to_string(slot);
@@ -23,10 +25,12 @@ bool is_refusal(AnswerKind kind) { return kind != AnswerKind::done && kind != An
 
 void ClientChecks::node_gone(NodeId node) { nodes_.erase(node); }
 
-void ClientChecks::asked(ConnectionId connection, NodeId node) {
+void ClientChecks::asked(ConnectionId connection, NodeId node, std::string_view command_name) {
   auto& c = connections_[connection];
   c.node = node;
-  ++c.asked;
+  const auto number = c.asked++;
+  if (command_name == "BLPOP" || command_name == "PUBLISH" || command_name == "SUBSCRIBE")
+    slot_of(connection, number)->indirect = true;
 }
 
 ClientChecks::Slot* ClientChecks::slot_of(ConnectionId connection, std::uint64_t slot) {
@@ -42,7 +46,11 @@ ClientChecks::Slot* ClientChecks::slot_of(ConnectionId connection, std::uint64_t
 }
 
 void ClientChecks::submitted(ConnectionId connection, NodeId node, const ClientCommand& command) {
+  if (command.slot == kSlotOfNoCommand)
+    return;
   auto* slot = slot_of(connection, command.slot);
+  if (slot != nullptr && slot->indirect && slot->answered)
+    *slot = {.indirect = true};
   if (slot == nullptr || slot->submitted) {
     if (connections_.contains(connection))
       findings_.add(Check::one_reply_in_order,
@@ -60,6 +68,7 @@ void ClientChecks::submitted(ConnectionId connection, NodeId node, const ClientC
   ++(command.mode == CommandMode::write ? n.writes : n.reads)[slot->payload].waiting;
   if (command.mode == CommandMode::write)
     ++submitted_[slot->payload].times;
+  slot->since = n.ticks;
   n.waiting.push_back({connection, command.slot, n.ticks});
 }
 
@@ -74,7 +83,7 @@ void ClientChecks::settle(Node& node, const Slot& slot) {
 
 void ClientChecks::answered(ConnectionId connection, NodeId node, const Answer& answer) {
   auto* slot = slot_of(connection, answer.slot);
-  if (!connections_.contains(connection))
+  if (!connections_.contains(connection) || answer.slot == kSlotOfNoCommand)
     return;
   if (slot == nullptr || !slot->submitted || slot->answered) {
     findings_.add(
@@ -189,7 +198,7 @@ void ClientChecks::replied(ConnectionId connection, const Reply& reply) {
     if (slot.submitted && !slot.answered)
       findings_.add(Check::one_reply_in_order,
                     place_of(connection, number) + " has its reply, but its answer is not there yet");
-    else if (slot.submitted &&
+    else if (slot.submitted && !slot.indirect &&
              (slot.kind == AnswerKind::done ? hash_of(reply) != slot.reply : !reply.is_error()))
       findings_.add(Check::one_reply_in_order, place_of(connection, number) + " gets the reply '" +
                                                    reply.text.str() + "' (" + std::to_string(reply.integer) +
@@ -267,7 +276,7 @@ void ClientChecks::ticked(NodeId node, std::uint64_t ticks, std::uint64_t give_u
     const auto& oldest = n.waiting.front();
     const auto connection = connections_.find(oldest.connection);
     const auto* slot = connection == connections_.end() ? nullptr : slot_of(oldest.connection, oldest.slot);
-    if (slot != nullptr && !slot->answered) {
+    if (slot != nullptr && !slot->answered && slot->since == oldest.since) {
       if (oldest.since + give_up + kPatienceTicks >= ticks)
         return;
       findings_.add(Check::every_operation_ends, place_of(oldest.connection, oldest.slot) +

@@ -28,7 +28,7 @@ class ClientChecks {
   /// A leader has this membership, and has committed up to `commit`.
   void leads(const Membership& membership, Index commit);
   void node_gone(NodeId node);
-  void asked(ConnectionId connection, NodeId node);
+  void asked(ConnectionId connection, NodeId node, std::string_view command_name = {});
   void submitted(ConnectionId connection, NodeId node, const ClientCommand& command);
   void answered(ConnectionId connection, NodeId node, const Answer& answer);
   void replied(ConnectionId connection, const Reply& reply);
@@ -41,13 +41,15 @@ class ClientChecks {
 
  private:
   struct Slot {
+    bool indirect = false;  // the connection may submit it again, and makes its own reply of the answers
     bool submitted = false;
     bool answered = false;
     CommandMode mode = CommandMode::write;
     AnswerKind kind = AnswerKind::done;
     std::uint64_t payload = 0;
     std::uint64_t reply = 0;
-    Index floor;  // of a read: what was committed anywhere when it was submitted
+    std::uint64_t since = 0;  // the node's ticks when it was last submitted
+    Index floor = {};         // of a read: what was committed anywhere when it was submitted
   };
   struct Connection {
     NodeId node;

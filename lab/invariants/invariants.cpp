@@ -158,7 +158,9 @@ void Invariants::installed(NodeId node, LogId snapshot) {
   states_.installed(node, snapshot);
 }
 
-void Invariants::asked(ConnectionId connection, NodeId node) { clients_.asked(connection, node); }
+void Invariants::asked(ConnectionId connection, NodeId node, std::string_view command_name) {
+  clients_.asked(connection, node, command_name);
+}
 
 void Invariants::submitted(ConnectionId connection, NodeId node, const ClientCommand& command) {
   clients_.submitted(connection, node, command);

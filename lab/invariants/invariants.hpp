@@ -41,7 +41,7 @@ class Invariants final : public Observer {
   void flushed(NodeId node, Index durable) override;
   void installing(NodeId node, LogId snapshot) override;
   void installed(NodeId node, LogId snapshot) override;
-  void asked(ConnectionId connection, NodeId node) override;
+  void asked(ConnectionId connection, NodeId node, std::string_view command_name) override;
   void submitted(ConnectionId connection, NodeId node, const ClientCommand& command) override;
   void answered(ConnectionId connection, NodeId node, const Answer& answer) override;
   void replied(ConnectionId connection, const Reply& reply) override;

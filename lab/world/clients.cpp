@@ -74,7 +74,7 @@ void Clients::send(ConnectionId connection, const std::vector<std::string>& comm
     return;
   ++commands_;
   if (observer() != nullptr)
-    observer()->asked(connection, end->node);
+    observer()->asked(connection, end->node, command.empty() ? std::string_view() : command[0]);
   agenda_.at(arrival(*end, end->last_in),
              [this, connection, bytes = encode_command(command)] { to_server(connection, bytes); });
 }

@@ -86,7 +86,7 @@ class Observer {
 
   // --- clients
   /// A command leaves the client; it and its replies are counted per connection, from 0.
-  virtual void asked(ConnectionId connection, NodeId node) = 0;
+  virtual void asked(ConnectionId connection, NodeId node, std::string_view command_name) = 0;
   /// The connection gives it to the raft actor, or hears from it. `slot` counts the connection's commands.
   virtual void submitted(ConnectionId connection, NodeId node, const ClientCommand& command) = 0;
   virtual void answered(ConnectionId connection, NodeId node, const Answer& answer) = 0;

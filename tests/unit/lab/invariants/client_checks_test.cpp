@@ -73,6 +73,20 @@ TEST_F(ClientChecksTest, a_write_and_a_read_are_done) {
   EXPECT_EQ(s.broken(), 0) << s.what();
 }
 
+TEST_F(ClientChecksTest, a_blocking_command_is_attempted_again_and_a_message_is_no_reply) {
+  s.clients.asked(1, n1, "BLPOP");
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    s.clients.submitted(1, n1, {0, 0, CommandMode::write, Bytes::copy_of("lpop q")});
+    apply("lpop q", {n2}, Reply::array({}));
+    answer(0, AnswerKind::done, Reply::array({}));
+  }
+  s.clients.replied(1, Reply::array({Reply::bulk(std::string("message")), Reply::nil(), Reply::nil()}));
+  EXPECT_EQ(s.broken(), 0) << s.what();
+  s.clients.submitted(1, n1, {0, 0, CommandMode::write, Bytes::copy_of("lpop q")});
+  s.clients.replied(1, Reply::nil_array());
+  EXPECT_EQ(s.broken(), 25) << "its client was told nil while an attempt was in flight";
+}
+
 // --- sessions
 
 TEST_F(ClientChecksTest, a_forwarded_write_and_a_read_in_the_log_are_done) {
