@@ -4,7 +4,6 @@ kiwi_library(actors
     clients/admission.cpp
     clients/client_requests.cpp
     clients/client_socket.cpp
-    clients/connection_blocking.cpp
     clients/connection_exec.cpp
     clients/connection_group.cpp
     clients/connection_pubsub.cpp
@@ -53,6 +52,7 @@ kiwi_library(actors
     lifecycle/replica_storage.cpp
     snapshot_builder/snapshot_incoming.cpp
     state_machine/state_machine_actor.cpp
+    clients/connection_blocking.cpp
   # CAF's headers cost seconds per file.
   PCH <caf/all.hpp> <caf/io/all.hpp> <spdlog/spdlog.h> <map> <vector> <string>
   LINK kiwi::messages kiwi::raft kiwi::storage kiwi::statemachine kiwi::server CAF::io CAF::core spdlog::spdlog LZ4::lz4)

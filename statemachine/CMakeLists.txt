@@ -18,7 +18,6 @@ kiwi_library(statemachine
     transaction/page.cpp
     transaction/transaction_effects.cpp
     transaction/collection.cpp
-    transaction/transaction.cpp
     transaction/tree.cpp
     types/hash.cpp
     types/member_key.cpp
@@ -131,6 +130,7 @@ kiwi_library(statemachine
     redis/redis_machine_prompt.cpp
     redis/redis_machine_snapshots.cpp
     redis/redis_machine_write.cpp
+    transaction/transaction.cpp
   LINK kiwi::messages kiwi::storage RocksDB::rocksdb-shared ISAL::isal LZF::lzf SLEEF::sleef OpenSSL::Crypto)
 # Lua's behaviour is part of the format, so it lies in the library itself.
 include(KiwiLua)

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "actors/clients/client_connection.hpp"
+#include "messages/fault_points.hpp"
 
 namespace kiwi {
 
@@ -61,7 +62,7 @@ bool ClientConnection::unblock(std::optional<Reply> reply) {
     return false;
   blocked_->ending = true;
   blocked_->last_reply = std::move(reply);
-  if (!shared_->group.waiters().attempting(blocked_->ticket))
+  if (!shared_->group.waiters().attempting(blocked_->ticket) || KIWI_MUTANT(popped_after_timeout))
     end_wait();
   return true;
 }
