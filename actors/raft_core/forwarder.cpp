@@ -133,15 +133,16 @@ void Forwarder::rejected(const ForwardRejection& rejection) {
   if (rejection.session != session_)
     return;
   resend_at_tick_ = true;
+  // These two may last, and the client should hear why. Other rejections are not counted against the copies,
+  // nor are skipped entries: if a request was delivered twice, its other copy may still be executed.
+  if (rejection.kind != AnswerKind::no_space && rejection.kind != AnswerKind::overloaded)
+    return;
   if (session_) {
     const auto last = std::min(rejection.last, first_sequence_ + writes_.size());
     for (auto sequence = std::max(rejection.first, first_sequence_); sequence <= last; ++sequence)
       if (auto* write = awaited(sequence); write != nullptr && write->copies > 0)
         --write->copies;
   }
-  if (rejection.kind != AnswerKind::no_space && rejection.kind != AnswerKind::overloaded)
-    return;
-  // These may last, and the client should hear why.
   for (std::size_t i = 0, size = writes_.size(); i < size; ++i)
     if (auto& write = writes_[i]; !write.ended && write.copies == 0)
       end(write, rejection.kind);
@@ -172,7 +173,6 @@ void Forwarder::applied(const SessionHeader& header, Index index, Applied how, R
   if (write == nullptr)
     return;
   if (how == Applied::skipped) {
-    write->copies -= write->copies > 0 ? 1 : 0;
     resend_at_tick_ = true;
     return;
   }

@@ -76,6 +76,16 @@ TEST_F(Forwarding, AWriteIsRefusedOnlyIfNoCopyOfItCanCommit) {
   EXPECT_THAT(outcomes(), ElementsAre(AnswerKind::unknown, AnswerKind::no_leader));
 }
 
+TEST_F(Forwarding, AWriteThatWasSkippedOrRejectedOnceMayHaveBeenDeliveredTwice) {
+  add(1, CommandMode::write);
+  add(1, CommandMode::write);
+  const auto headers = open_and_send();
+  forwarder.rejected({headers.at(0).session, 1, 1, AnswerKind::handing_over});
+  forwarder.applied(headers.at(1), Index(2), Forwarder::Applied::skipped, Reply::nil());
+  time_out();
+  EXPECT_THAT(outcomes(), ElementsAre(AnswerKind::unknown, AnswerKind::unknown));
+}
+
 TEST_F(Forwarding, AfterASnapshotWhatWasSentIsUnknownAndTheRestGoesInANewSession) {
   add(1, CommandMode::write);
   const auto old = open_and_send().at(0);
