@@ -23,7 +23,7 @@ Reply list_of(const std::string& elements) {
 }
 
 /// Operations are added in the order of their calls. Each has its own connection unless one is given.
-class HandMade : public testing::Test {
+class HandMade : public ::testing::Test {
  protected:
   /// Without a reply the outcome is unknown.
   void send(int from, int to, std::vector<std::string> command, std::optional<Reply> reply,
