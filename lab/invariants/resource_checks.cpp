@@ -26,7 +26,8 @@ void check_memory(const MemorySeen& seen, const raft::Options& limits, Findings&
 
 void check_window(NodeId leader, const FollowerSeen& follower, const raft::Options& limits,
                   Findings& findings) {
-  if (follower.inflight_appends > limits.max_inflight_appends)
+  // The append without entries that asks whether the others arrived must pass a full window.
+  if (follower.inflight_appends > limits.max_inflight_appends + 1)
     findings.add(Check::limits, name_of(leader) + " has " + std::to_string(follower.inflight_appends) +
                                     " appends on their way to " + name_of(follower.node) + ", the limit is " +
                                     std::to_string(limits.max_inflight_appends));

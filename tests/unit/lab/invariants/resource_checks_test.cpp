@@ -38,6 +38,8 @@ TEST_F(ResourceChecksTest, too_many_calls) {
 
 TEST_F(ResourceChecksTest, too_many_appends_on_their_way) {
   check_window(n1, {n2, Index(0), limits.max_inflight_appends + 1, 0}, limits, findings);
+  EXPECT_EQ(broken(), 0) << "a full window, and the question whether it arrived";
+  check_window(n1, {n2, Index(0), limits.max_inflight_appends + 2, 0}, limits, findings);
   EXPECT_EQ(broken(), 34);
 }
 
