@@ -97,6 +97,7 @@ struct RedisMachine::Impl {
   bool closing = false;                   // the destructor waits for write_back_for_others
   std::shared_ptr<WriteBack> write_back;  // null or over: nothing is on its way
   bool write_back_offered = false;        // it was handed out by RedisMachine::work_aside
+  bool drop_offered = false;              // so was the write-back of a large drop in this generation
   bool flush_when_written = false;        // somebody waits for a flush of what is on its way
   std::uint64_t write_backs = 0;
   const std::uint64_t key_bytes;

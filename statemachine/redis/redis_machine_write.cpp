@@ -66,6 +66,7 @@ void RedisMachine::Impl::begin_write_back() {
   content.changes = overlay->end_generation(write_back ? write_back->keys() : nullptr, 2 * most_unwritten);
   write_back = std::make_shared<WriteBack>(*database, std::move(content));
   write_back_offered = false;
+  drop_offered = false;
   membership_changed = false;
   unwritten = false;
   unwritten_limit = room_to_gather();
@@ -86,7 +87,7 @@ void RedisMachine::Impl::begin_write_back_if_due() {
   if (overlay->bytes() < unwritten_limit && !dropped_much)
     return;
   if (write_back && !write_back->finished()) {
-    if (overlay->bytes() < 2 * unwritten_limit && !dropped_much) {
+    if (overlay->bytes() < 2 * unwritten_limit) {
       write_back->hurry();
       return;
     }
@@ -195,6 +196,15 @@ Result<std::optional<StateDigest>> RedisMachine::digest_written() {
 
 std::function<void()> RedisMachine::work_aside() {
   const std::lock_guard lock(impl_->mutex);
+  // A large drop does not wait for the write-back before it, and on an idle node no entry would begin the
+  // next.
+  const bool dropped_much = impl_->overlay && impl_->overlay->dropped_bytes() >= kDroppedBytesWorthFlush;
+  if (dropped_much && !std::exchange(impl_->drop_offered, true))
+    return [slot = impl_->database->slot()] {
+      const std::lock_guard others(slot->write_back_mutex);
+      if (slot->write_back)
+        static_cast<void>(slot->write_back());  // the machine's next call reports a failure
+    };
   if (!impl_->write_back || std::exchange(impl_->write_back_offered, true))
     return {};
   return [work = impl_->write_back] { work->run(); };

@@ -3,6 +3,9 @@
 
 #include <gmock/gmock.h>
 
+#include <algorithm>
+#include <random>
+
 #include "statemachine/backup/verify_data.hpp"
 #include "statemachine/commands/connection_requests.hpp"
 #include "statemachine/transaction/budget.hpp"
@@ -143,6 +146,26 @@ TEST_F(Collections, AScriptPaysForScansAndFailedChangesButNotForRepliesThatItHas
   budget.hold(500);
   budget.roll_back(before);
   EXPECT_EQ(budget.bytes_left(), 700u);
+}
+
+TEST_F(Collections, ALargeDropWaitsForNoWriteBackAndIsWrittenWithoutAnotherEntry) {
+  std::mt19937 random(1);
+  std::vector<std::string> push(2002, std::string(4000, ' '));
+  for (auto& element : push) std::ranges::generate(element, [&] { return static_cast<char>(random()); });
+  push[0] = "RPUSH";
+  push[1] = "list";
+  machine.write(push);
+  restart();
+  write("SET a 1");
+  const auto before = machine->written();
+  ASSERT_TRUE(machine->request_flush());
+  ASSERT_TRUE(machine->work_aside()) << "a write-back that nobody runs yet";
+  write("DEL list");
+  EXPECT_EQ(machine->written(), before);
+  const auto work = machine->work_aside();
+  ASSERT_TRUE(work);
+  work();
+  EXPECT_EQ(machine->durable_applied(), machine->applied_state().applied.index);
 }
 
 TEST_F(Collections, KeyScansMergeWhatIsNotWrittenBack) {
