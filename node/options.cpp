@@ -113,7 +113,7 @@ void define_discovery(CLI::App& app, NodeOptions& o) {
   app.add_option("--sentinel-master-name", o.sentinel_master_name,
                  "The name under which SENTINEL reports the leader")
       ->check(master_name_error)
-      ->option_text("NAME")
+      ->option_text("TEXT")
       ->capture_default_str();
 }
 

@@ -105,12 +105,14 @@ class ListReader {
     const auto& operation = operations_[origin];
     if (reply != nullptr && reply->is_error()) {
       give_up_keys_of(operation);
-    } else if (auto step = list_step_of(operation, origin)) {
+      return true;
+    }
+    if (auto step = list_step_of(operation, origin)) {
       transaction.steps.push_back(std::move(*step));
       return reply == nullptr || take_reply(transaction.steps.back(), *reply);
-    } else if (!add_script(transaction, origin) && transaction.outcome != Outcome::not_done) {
-      give_up_keys_of(operation);
     }
+    if (!add_script(transaction, origin) && transaction.outcome != Outcome::not_done)
+      give_up_keys_of(operation);
     return true;
   }
 

@@ -108,4 +108,4 @@ def main(options):
 
 
 if __name__ == "__main__":
-    run(main, rounds=(24, 4))
+    run(main, rounds=(4, 2))

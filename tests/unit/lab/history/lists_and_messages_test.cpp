@@ -49,8 +49,9 @@ class HandMade : public ::testing::Test {
     run(from, to, "EXEC", std::move(reply), connection);
   }
   void receive(std::uint64_t connection, const std::string& payloads, const std::string& channel = "c") {
+    const auto head = "message " + channel + " ";
     for (const auto& payload : split_words(payloads))
-      history_.surplus(connection, Time(99), list_of("message " + channel + " " + payload));
+      history_.surplus(connection, Time(99), list_of(head + payload));
   }
   /// The kind of the first finding, or the verdict.
   std::string_view result() const {
