@@ -163,7 +163,7 @@ Result<void> SnapshotIncoming::check_slice() {
   if (!check_) {
     if (unchecked_.empty())
       return {};
-    check_.emplace();
+    check_ = Check{};
     check_->file = unchecked_.front();
     unchecked_.pop_front();
   }

@@ -139,7 +139,7 @@ Result<std::vector<SnapshotFile>> CheckpointBuilder::hashed(const std::string& f
     // The hash is of the bytes as they are. A block that rotted here must not replace a good one elsewhere.
     if (is_table(name) && known == known_.end()) {
       const auto as_written = written.find(name);
-      const auto checked = hash.and_then([&](const ContentHash& found) {
+      const auto checked = hash.and_then([&, &name = name](const ContentHash& found) {
         return check_table(*slot_->env, folder + "/" + name,
                            as_written == written.end() ? nullptr : &as_written->second, found);
       });
