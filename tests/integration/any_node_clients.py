@@ -4,6 +4,7 @@ import contextlib
 from kiwi import resp
 from kiwi.check import eventually, expect, expect_equal, run
 from kiwi.cluster import Cluster
+from kiwi.snapshots import SHORT_LOG, fill
 
 PATIENCE = 60.0
 
@@ -58,6 +59,28 @@ def a_slow_pattern_harms_only_its_subscriber(cluster, connect):
     slow.wait_closed()
 
 
+def a_snapshot_disconnects_subscribers(cluster, connect):
+    leader = cluster.wait_leader()
+    node = cluster.followers(leader)[0]
+    subscriber, publisher = connect(node), connect(leader)
+    subscriber.call("SUBSCRIBE", "news")
+    node.pause()
+    # More than the leader sends without an acknowledgement, so the last of it can only come in a snapshot.
+    for _ in range(40):
+        publisher.call("SET", "bulk", b"x" * (1 << 20))
+    publisher.call("PUBLISH", "news", "missed")
+    missed = leader.applied()
+
+    def purged():
+        fill(leader, 200)
+        return int(leader.info()["raft_log_purged_index"]) > missed
+    eventually(PATIENCE, "the leader purges the message", purged)
+    node.resume()
+    subscriber.wait_closed(PATIENCE)
+    eventually(PATIENCE, "the log says why", lambda: "reason=messages_lost" in node.log_tail())
+    eventually(PATIENCE, "it was a snapshot", lambda: int(node.info()["raft_snapshots_installed"]) > 0)
+
+
 def a_transaction_is_bounded_while_it_fills(cluster, connect):
     client = connect(cluster.nodes[0])
     value = b"x" * (25 << 20)
@@ -109,14 +132,19 @@ def shutdown_is_graceful(cluster, connect):
     expect_equal(node.process.wait(PATIENCE), 0, "exit code")
 
 
-def main(_):
-    with Cluster(3, extra=["--follower-mode", "forward", "--request-timeout-ms", "30000"]) as cluster:
-        for case in (messages_have_one_order, a_slow_subscriber_is_disconnected,
-                     a_slow_pattern_harms_only_its_subscriber, a_transaction_is_bounded_while_it_fills,
-                     client_unblock_ends_a_wait, watches_and_waiters_outlive_a_leader, shutdown_is_graceful):
+def run_cases(flags, *cases):
+    with Cluster(3, extra=["--follower-mode", "forward", "--request-timeout-ms", "30000", *flags]) as cluster:
+        for case in cases:
             with contextlib.ExitStack() as connections:
                 case(cluster, lambda node: connections.enter_context(node.connect(PATIENCE)))
             print(f"  ok      {case.__name__}", flush=True)
+
+
+def main(_):
+    run_cases(SHORT_LOG, a_snapshot_disconnects_subscribers)
+    run_cases((), messages_have_one_order, a_slow_subscriber_is_disconnected,
+              a_slow_pattern_harms_only_its_subscriber, a_transaction_is_bounded_while_it_fills,
+              client_unblock_ends_a_wait, watches_and_waiters_outlive_a_leader, shutdown_is_graceful)
 
 
 if __name__ == "__main__":
