@@ -158,8 +158,8 @@ struct TimeoutNowRequest {
   auto fields() { return std::tie(term); }
 };
 
-// Forwarding (actors/raft_core/forwarder.hpp), from feature level 3 on. These have no term: whoever leads may
-// serve them, and what they bring about is decided by the log or by a ReadIndex round.
+// Forwarding (actors/raft_core/forwarder.hpp), from feature level 3 on. They change nobody's term: what
+// they bring about is decided by the log or by a ReadIndex round.
 
 /// From a node to its leader. Even an empty one asks for entries and commit indexes without delay.
 struct ForwardRequest {
@@ -167,7 +167,10 @@ struct ForwardRequest {
   std::vector<Bytes> writes;     // to be proposed, each with a SessionHeader
   std::uint64_t read_round = 0;  // not 0: asks for a read index
   bool wants_tick = false;       // a read waits for a clock entry
-  auto fields() { return std::tie(writes, read_round, wants_tick); }
+  /// The leader of this term alone considers the writes, and only once: a ForwardRejection is then final.
+  Term term = {};
+  std::uint64_t serial = 0;  // grows with each request of a session
+  auto fields() { return std::tie(writes, read_round, wants_tick, term, serial); }
 };
 
 /// A read that began before `round` was asked for is linearizable once `at` is applied.

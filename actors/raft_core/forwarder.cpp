@@ -133,8 +133,7 @@ void Forwarder::rejected(const ForwardRejection& rejection) {
   if (rejection.session != session_)
     return;
   resend_at_tick_ = true;
-  // These two may last, and the client should hear why. Other rejections are not counted against the copies,
-  // nor are skipped entries: if a request was delivered twice, its other copy may still be executed.
+  // These two may last, and the client should hear why. After the others the writes are only sent again.
   if (rejection.kind != AnswerKind::no_space && rejection.kind != AnswerKind::overloaded)
     return;
   if (session_) {
@@ -221,6 +220,7 @@ std::optional<ForwardRequest> Forwarder::take_request() {
   request.wants_tick = std::exchange(wants_tick_, false);
   if (request.writes.empty() && request.read_round == 0 && !request.wants_tick)
     return std::nullopt;
+  request.serial = ++serial_;
   return request;
 }
 

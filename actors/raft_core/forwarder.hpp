@@ -121,6 +121,7 @@ class Forwarder {
   std::uint64_t first_sequence_ = 1;
   std::uint64_t next_to_send_ = 1;
   std::uint64_t bytes_in_flight_ = 0;  // of the writes below next_to_send_ that have not ended
+  std::uint64_t serial_ = 0;           // of the last request
   bool resend_at_tick_ = false;
   unsigned stalls_ = 0;              // resends for want of progress, in a row
   std::uint64_t progress_tick_ = 0;  // when a write last ended or was resent, or there was none

@@ -232,6 +232,7 @@ struct RaftState {
   void forwarded_applied(const Applying& batch, Applied& result);
   /// True: it was about forwarding.
   bool take_forwarding(NodeId from, PeerMessage& message);
+  bool has_new_writes(NodeId from, const ForwardRequest& request);
   void serve_forward_request(NodeId from, ForwardRequest& request);
   /// Nothing if the token is that of no such request.
   void read_index_ready(const raft::ReadyRead& read);
@@ -389,6 +390,8 @@ struct RaftState {
 
   std::optional<Forwarder> forwarder;  // there from start() on
   std::pair<Term, NodeId> forwards_to;
+  /// The session and the serial number of the newest ForwardRequest with writes, by its sender.
+  std::map<NodeId, std::pair<Index, std::uint64_t>> newest_forwarded;
   std::map<std::uint64_t, AskedRound> asked_rounds;         // by the token of the core's read
   std::map<std::uint64_t, ForwardedAdmin> forwarded_admin;  // by AdminRequest::id
   std::vector<ClientPort> listeners;                        // see Submit::listens

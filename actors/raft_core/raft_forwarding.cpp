@@ -51,6 +51,7 @@ bool RaftState::drive_forwarder() {
   while (auto request = leader ? forwarder->take_request() : std::nullopt) {
     asked_promptly_tick = now_ticks;
     served_here = leader == options.id;
+    request->term = core->term();
     send_forwarding(leader, std::move(*request));
   }
   answer_forwarded();
@@ -118,10 +119,26 @@ bool RaftState::take_forwarding(NodeId from, PeerMessage& message) {
   return true;
 }
 
+/// False for a request that the network has doubled or delayed. Its sender sends again what it still awaits.
+bool RaftState::has_new_writes(NodeId from, const ForwardRequest& request) {
+  if (request.writes.empty() || request.term != core->term())
+    return false;
+  const std::pair position(session_of(request.writes.front()).session, request.serial);
+  if (!position.first)
+    return true;  // a copy opens no second session
+  auto& newest = newest_forwarded[from];
+  if (position <= newest)
+    return false;
+  newest = position;
+  return true;
+}
+
 void RaftState::serve_forward_request(NodeId from, ForwardRequest& request) {
   if (!options.machine.has_sessions)
     return;
   core->serve_promptly(from, kPromptTicks);
+  if (!has_new_writes(from, request))
+    request.writes.clear();
   if (from != options.id)
     commands_since_write += request.writes.size();
   for (const auto& write : request.writes) {
