@@ -26,6 +26,7 @@ kiwi_compile_alone(messages assert.cpp)  # tests put another one in its place
 kiwi_compile_alone(node commands/recover.cpp)
 kiwi_compile_alone(server session_client.cpp)
 kiwi_compile_alone(statemachine backup/restore_directory.cpp backup/verify_snapshots.cpp)
+kiwi_compile_alone(storage log/custom_log.cpp)
 kiwi_compile_alone(storage log/log_marker.cpp log/segments/segment_scan.cpp log/segments/segment_scrub.cpp db/verify_files.cpp db/wal_file.cpp)
 kiwi_compile_alone(storage/testing sim_fs.cpp)
 # Where these are inlined into each other, g++ 12 warns falsely about std::variant.

@@ -2,6 +2,7 @@ kiwi_library(storage
   SOURCES
     snapshot/backup_staging.cpp
     db/crc32c.cpp
+    log/custom_log.cpp
     db/cut_manifest.cpp
     data_directory.cpp
     db/database_env.cpp
@@ -21,7 +22,9 @@ kiwi_library(storage
     log/log_shape.cpp
     log/log_store.cpp
     db/no_auto_resume.cpp
+    db/open_database.cpp
     fs/real_env.cpp
+    log/rocksdb_log_storage.cpp
     fs/sector_size.cpp
     log/segments/record.cpp
     log/segments/segment_head.cpp
@@ -50,4 +53,5 @@ kiwi_library(storage
     db/table_scrub.cpp
     db/torn_manifest.cpp
   LINK kiwi::messages RocksDB::rocksdb-shared ISAL::isal)
+target_include_directories(kiwi_storage_objects PRIVATE ${PROJECT_SOURCE_DIR}/include)
 add_subdirectory(testing)  # without tests, too: the laboratory runs on it

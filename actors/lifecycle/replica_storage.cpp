@@ -5,6 +5,7 @@
 
 #include "messages/cluster_id.hpp"
 #include "messages/fault_points.hpp"
+#include "storage/log/custom_log.hpp"
 #include "storage/log/segments/spare_segments.hpp"
 #include "storage/snapshot/snapshot_install.hpp"
 
@@ -162,6 +163,10 @@ Result<OpenedReplica> open_replica(const OpenOptions& o) {
   log.env = o.env;
   if (o.log_segment_bytes > 0)
     log.segment_bytes = o.log_segment_bytes;
+  log.custom = o.log_storage;
+  // Before the state machine opens, which may write.
+  if (auto same = storage::require_same_store(log); !same)
+    return tl::unexpected(same.error());
   if (!storage::LogStore::exists(log)) {
     // Before a log is made: the next start must not take that for the log that the snapshot was for.
     auto pending = storage::pending_install(o.env, o.dir);

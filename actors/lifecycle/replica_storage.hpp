@@ -40,6 +40,8 @@ struct OpenOptions {
   std::uint64_t least_free_bytes = 0;
   /// See LogStoreOptions; 0: its default.
   std::uint64_t log_segment_bytes = 0;
+  /// See LogStoreOptions::custom.
+  std::shared_ptr<const LogStorageFactory> log_storage = {};
 };
 
 struct OpenedReplica {

@@ -6,6 +6,8 @@
 
 #include <filesystem>
 
+#include "storage/log/log_marker.hpp"
+
 namespace kiwi {
 namespace {
 
@@ -33,6 +35,9 @@ CommandResult<std::unique_ptr<StoppedDirectory>> StoppedDirectory::take(const st
   if (!std::filesystem::exists(dir + "/log", ignored) && !std::filesystem::exists(dir + "/data", ignored))
     return command_failed(kExitBadDataDirectory,
                           dir + " is not the data directory of a node: it has neither log nor data");
+  if (auto same = storage::require_store(*rocksdb::Env::Default(), dir + "/log");
+      !same && same.error().kind == StorageKind::mismatch)
+    return command_failed(kExitBadDataDirectory, same.error().cause + ", the only one that kiwi-node reads");
   if (!std::filesystem::exists(dir + "/LOCK", ignored))
     return std::unique_ptr<StoppedDirectory>(new StoppedDirectory(nullptr));
   // Asked before this process opens the file to lock it: closing any descriptor of it gives its locks up.

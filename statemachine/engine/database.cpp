@@ -19,8 +19,8 @@
 #include "storage/db/job_pace.hpp"
 #include "storage/db/kept_table.hpp"
 #include "storage/db/no_auto_resume.hpp"
+#include "storage/db/open_database.hpp"
 #include "storage/db/table_checksums.hpp"
-#include "storage/db/torn_manifest.hpp"
 #include "storage/fs/durable_dir.hpp"
 #include "storage/fs/storage_status.hpp"
 #include "storage/snapshot/snapshot_install.hpp"
@@ -31,32 +31,6 @@ namespace {
 constexpr std::size_t kMaxWriteMarks = 4096;
 
 /// A directory that RocksDB would take over although it is not one of ours, or not whole any more.
-/// A power failure may leave the MANIFEST's last, un-synced record with its length but not its bytes, and
-/// RocksDB refuses that. The flush it told of was not acknowledged: cut it. Anything else is put back as it
-/// was.
-rocksdb::Status open_or_cut_manifest(const rocksdb::Options& o, const std::string& dir, rocksdb::DB** db) {
-  const auto status = rocksdb::DB::Open(o, dir, db);
-  storage::TornManifest torn;
-  if (!status.IsCorruption())
-    return status;
-  // An I/O error from here on leaves it open whether this is corruption at all.
-  const auto is_io_error = [](const rocksdb::Status& s) {
-    return !s.ok() && !s.IsPathNotFound() && (s.IsIOError() || storage::kind_of(s) == StorageKind::io);
-  };
-  if (auto read = storage::find_torn_manifest(*o.env, dir, torn); is_io_error(read))
-    return read;
-  if (!torn.found)
-    return status;
-  if (auto cut = storage::write_file_durably(*o.env, dir, torn.name, torn.good); !cut.ok())
-    return cut;
-  // That opening may have replaced the MANIFEST; the next one goes on from there.
-  if (auto again = rocksdb::DB::Open(o, dir, db); again.ok() || is_io_error(again))
-    return again;
-  if (auto restored = storage::write_file_durably(*o.env, dir, torn.name, torn.original); !restored.ok())
-    return restored;
-  return status;
-}
-
 std::optional<StorageError> refuse_directory(rocksdb::Env* env, const std::string& dir) {
   std::vector<std::string> files;
   if (const auto listed = env->GetChildren(dir, &files); listed.IsNotFound() || listed.IsPathNotFound())
@@ -268,7 +242,7 @@ Result<void> Database::reopen() {
   rocksdb::DB* db = nullptr;
   if (auto status = storage::make_dir_durably(*env_, options_.dir); !status.ok())
     return tl::unexpected(state_machine_error(StorageVerb::open, status, options_.dir));
-  if (auto status = open_or_cut_manifest(o, options_.dir, &db); !status.ok())
+  if (auto status = storage::open_or_cut_manifest(o, options_.dir, &db); !status.ok())
     return tl::unexpected(state_machine_error(StorageVerb::open, status, options_.dir));
   db_.reset(db);
   storage::JobPace::begin(*db_);

@@ -10,6 +10,7 @@
 #include "storage/fs/durable_dir.hpp"
 #include "storage/fs/storage_status.hpp"
 #include "storage/log/log_format.hpp"
+#include "storage/snapshot/snapshot_files.hpp"
 
 namespace kiwi::storage {
 namespace {
@@ -18,9 +19,46 @@ constexpr const char* kFirstLine = "kiwi log store";
 constexpr Doing kOpening{StorageSubject::identity, StorageVerb::open, StorageOutcome::not_written};
 constexpr Doing kCreating{StorageSubject::identity, StorageVerb::write, StorageOutcome::unknown};
 
+constexpr std::string_view kCustomFirstLine = "kiwi log store: ";
+
+std::string first_line_of(const std::string& store) {
+  return store.empty() ? kFirstLine : std::string(kCustomFirstLine) + store;
+}
+
+std::string describe_store(const std::string& store) {
+  return store.empty() ? "Kiwi's segment log" : "the log store \"" + store + "\"";
+}
+
+Result<void> check_store(const std::string& dir, const std::string& text, const std::string& store) {
+  const auto line = text.substr(0, text.find('\n'));
+  const bool custom = line.starts_with(kCustomFirstLine);
+  if (line == first_line_of(store) || (!custom && line != kFirstLine)) {
+    return {};
+  }
+  return tl::unexpected(make_error(kOpening, StorageKind::mismatch,
+                                   dir + " was made with " +
+                                       describe_store(custom ? line.substr(kCustomFirstLine.size()) : "") +
+                                       " and cannot be opened with " + describe_store(store)));
+}
+
+/// Without its checksum.
+Result<std::string> read_marker_text(rocksdb::Env& env, const std::string& path) {
+  std::string text;
+  if (auto status = rocksdb::ReadFileToString(&env, path, &text); !status.ok()) {
+    return tl::unexpected(to_open_error(status, kOpening, path));
+  }
+  const auto checksum_at = text.rfind("checksum ");
+  auto body = text.substr(0, checksum_at == std::string::npos ? text.size() : checksum_at);
+  if (checksum_at == std::string::npos ||
+      text.substr(checksum_at) != "checksum " + hex(checksum64(body)) + "\n") {
+    return tl::unexpected(make_error(kOpening, StorageKind::corruption, path + ": checksum mismatch"));
+  }
+  return body;
+}
+
 std::string marker_text(const LogMarker& marker) {
-  const auto text = std::string(kFirstLine) + "\nformat " + std::to_string(marker.format) + "\ninstance " +
-                    hex(marker.instance.value) + "\nsalt " + hex(marker.salt) + "\n";
+  const auto text = first_line_of(marker.store) + "\nformat " + std::to_string(marker.format) +
+                    "\ninstance " + hex(marker.instance.value) + "\nsalt " + hex(marker.salt) + "\n";
   return text + "checksum " + hex(checksum64(text)) + "\n";
 }
 
@@ -84,7 +122,11 @@ Result<void> begin_creation(rocksdb::Env& env, const std::string& dir) {
     if (name == kCreatingFile) {
       continue;
     }
-    if (auto status = env.DeleteFile(dir + "/" + name); !status.ok()) {
+    if (name == kCustomStoreFolder) {
+      if (auto removed = snapshot_files(&env)->remove_folder(dir + "/" + name); !removed) {
+        return tl::unexpected(make_error(kCreating, removed.error().kind, removed.error().cause));
+      }
+    } else if (auto status = env.DeleteFile(dir + "/" + name); !status.ok()) {
       return tl::unexpected(to_error(status, kCreating, dir + "/" + name));
     }
   }
@@ -114,24 +156,21 @@ Result<void> finish_creation(rocksdb::Env& env, const std::string& dir, const Lo
   return {};
 }
 
-Result<LogMarker> read_marker(rocksdb::Env& env, const std::string& dir) {
+Result<LogMarker> read_marker(rocksdb::Env& env, const std::string& dir, const std::string& store) {
   const auto path = dir + "/" + kMarkerFile;
-  std::string text;
-  if (auto status = rocksdb::ReadFileToString(&env, path, &text); !status.ok()) {
-    return tl::unexpected(to_open_error(status, kOpening, path));
+  const auto body = read_marker_text(env, path);
+  if (!body) {
+    return tl::unexpected(body.error());
   }
-  const auto checksum_at = text.rfind("checksum ");
-  const auto body = text.substr(0, checksum_at == std::string::npos ? text.size() : checksum_at);
-  if (checksum_at == std::string::npos ||
-      text.substr(checksum_at) != "checksum " + hex(checksum64(body)) + "\n") {
-    return tl::unexpected(make_error(kOpening, StorageKind::corruption, path + ": checksum mismatch"));
+  if (auto same = check_store(dir, *body, store); !same) {
+    return tl::unexpected(same.error());
   }
-  std::istringstream lines(body);
+  std::istringstream lines(*body);
   std::string first_line, word;
   std::uint32_t format = 0;
   std::getline(lines, first_line);
   lines >> word >> format;
-  if (first_line != kFirstLine || word != "format") {
+  if (first_line != first_line_of(store) || word != "format") {
     return tl::unexpected(make_error(kOpening, StorageKind::mismatch, path + ": not a kiwi log store"));
   }
   if (format < kOldestLogFormatVersion) {
@@ -157,7 +196,19 @@ Result<LogMarker> read_marker(rocksdb::Env& env, const std::string& dir) {
   if (!lines || word != "salt") {
     return tl::unexpected(make_error(kOpening, StorageKind::corruption, path + ": no salt"));
   }
-  return LogMarker{format, InstanceId(instance), salt};
+  return LogMarker{format, InstanceId(instance), salt, store};
+}
+
+Result<void> require_store(rocksdb::Env& env, const std::string& dir, const std::string& store) {
+  const auto path = dir + "/" + kMarkerFile;
+  if (!env.FileExists(path).ok()) {
+    return {};
+  }
+  const auto body = read_marker_text(env, path);
+  if (!body && body.error().kind != StorageKind::corruption) {
+    return tl::unexpected(body.error());
+  }
+  return check_store(dir, body.value_or(""), store);
 }
 
 Result<void> require_made(const std::string& dir, const Result<DirKind>& kind) {

@@ -12,6 +12,9 @@
 // KIWI-CREATING, each step durable before the next. So a directory with KIWI-CREATING and without KIWI-LOG is
 // a half-made store that never promised anything: the next create() clears it.
 //
+// With a custom log store (custom_log.hpp) the first line is "kiwi log store: NAME", which a version without
+// such stores refuses.
+//
 // The format is the newest that any segment may have. It is raised, durably, before the first such record.
 
 #include <rocksdb/env.h>
@@ -27,6 +30,7 @@ namespace kiwi::storage {
 inline constexpr const char* kMarkerFile = "KIWI-LOG";
 inline constexpr const char* kCreatingFile = "KIWI-CREATING";
 inline constexpr const char* kLockFile = "KIWI-LOCK";
+inline constexpr const char* kCustomStoreFolder = "store";
 
 /// What a marker file says.
 struct LogMarker {
@@ -34,6 +38,7 @@ struct LogMarker {
   InstanceId instance;
   /// Of the seals in segments (segments/record.hpp). Nobody who stores values may know it.
   std::uint64_t salt = 0;
+  std::string store = {};  // LogStorageFactory::name; empty: the segment log
 };
 
 enum class DirKind {
@@ -57,7 +62,10 @@ Result<void> finish_creation(rocksdb::Env& env, const std::string& dir, const Lo
 /// For a directory that has none yet, or another one.
 Result<void> write_marker(rocksdb::Env& env, const std::string& dir, const LogMarker& marker);
 std::uint64_t new_salt(rocksdb::Env& env);
-/// An unknown format is StorageKind::mismatch, spoilt bytes corruption.
-Result<LogMarker> read_marker(rocksdb::Env& env, const std::string& dir);
+/// An unknown format, or another LogMarker::store than `store`, is StorageKind::mismatch; spoilt bytes are
+/// corruption.
+Result<LogMarker> read_marker(rocksdb::Env& env, const std::string& dir, const std::string& store = {});
+/// Fails only if `dir` has an intact marker that names another store, or on an I/O error.
+Result<void> require_store(rocksdb::Env& env, const std::string& dir, const std::string& store = {});
 
 }  // namespace kiwi::storage

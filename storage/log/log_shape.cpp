@@ -89,6 +89,42 @@ void LogShape::purge_to(Index index) {
   }
 }
 
+std::vector<const Entry*> entries_that_stay(const std::vector<LogWrite>& steps) {
+  std::vector<const Entry*> fresh;
+  for (const auto& step : steps) {
+    if (step.reset_to != LogId{}) {
+      fresh.clear();
+    }
+    while (step.truncate_from && !fresh.empty() && fresh.back()->id.index >= step.truncate_from) {
+      fresh.pop_back();
+    }
+    for (const auto& entry : step.entries) {
+      fresh.push_back(&entry);
+    }
+  }
+  return fresh;
+}
+
+void add_binding(std::vector<PeerBinding>& bindings, const PeerBinding& binding) {
+  const auto place =
+      std::lower_bound(bindings.begin(), bindings.end(), binding,
+                       [](const PeerBinding& a, const PeerBinding& b) { return a.node < b.node; });
+  if (place != bindings.end() && place->node == binding.node) {
+    *place = binding;
+  } else {
+    bindings.insert(place, binding);
+  }
+}
+
+LogShape shape_of(const LogState& state, const Recovered& found) {
+  LogShape shape{state, found.runs, {}, {}};
+  shape.members.edit() = {found.base_membership, found.memberships};
+  for (const auto& binding : found.bindings) {
+    shape.bound.edit().insert(binding.node);
+  }
+  return shape;
+}
+
 std::optional<LogWrite> step_to_follow(const LogStoreOptions& options, const LogShape& shape) {
   const auto installed = options.installed;
   if (installed.index < shape.state.purged.index || installed == shape.state.purged) {

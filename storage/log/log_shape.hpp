@@ -39,6 +39,13 @@ struct LogShape {
   void purge_to(Index index);
 };
 
+/// What the steps add to the log together, in order. What one appends and a later one truncates is never
+/// written.
+std::vector<const Entry*> entries_that_stay(const std::vector<LogWrite>& steps);
+/// Keeps `bindings` in ascending order of nodes, one for each.
+void add_binding(std::vector<PeerBinding>& bindings, const PeerBinding& binding);
+LogShape shape_of(const LogState& state, const Recovered& found);
+
 /// Where the log must begin once a snapshot that ends with options.installed is the state. Nothing to do when
 /// it begins there, or behind it already.
 std::optional<LogWrite> step_to_follow(const LogStoreOptions& options, const LogShape& shape);

@@ -7,6 +7,7 @@
 #include "storage/fs/durable_dir.hpp"
 #include "storage/fs/real_env.hpp"
 #include "storage/fs/storage_status.hpp"
+#include "storage/log/custom_log.hpp"
 #include "storage/log/dir_lock.hpp"
 #include "storage/log/log_format.hpp"
 #include "storage/log/log_marker.hpp"
@@ -28,6 +29,10 @@ bool LogStore::exists(const LogStoreOptions& options) {
 
 Result<void> LogStore::create(const LogStoreOptions& options, const Identity& identity) {
   auto& env = env_or_real(options.env);
+  const auto store = custom_store_name(options);
+  if (!store) {
+    return tl::unexpected(store.error());
+  }
   const auto kind = kind_of_dir(env, options.dir);
   if (!kind) {
     return tl::unexpected(kind.error());
@@ -42,7 +47,11 @@ Result<void> LogStore::create(const LogStoreOptions& options, const Identity& id
   if (auto begun = begin_creation(env, options.dir); !begun) {
     return begun;
   }
-  const LogMarker marker{kOldestLogFormatVersion, identity.instance, new_salt(env)};
+  const LogMarker marker{kOldestLogFormatVersion, identity.instance, new_salt(env), *store};
+  if (!store->empty()) {
+    const auto made = create_custom_log(options, identity);
+    return made ? finish_creation(env, options.dir, marker) : made;
+  }
   Recovered empty;
   empty.identity = identity;
   if (const auto made = SegmentLog::make(options, marker, empty); !made) {
@@ -56,7 +65,8 @@ Result<std::unique_ptr<LogStore>> LogStore::open(const LogStoreOptions& options,
   if (auto made = require_made(options.dir, kind_of_dir(env, options.dir)); !made) {
     return tl::unexpected(made.error());
   }
-  const auto marker = read_marker(env, options.dir);
+  const auto marker = custom_store_name(options).and_then(
+      [&](const auto& store) { return read_marker(env, options.dir, store); });
   if (!marker) {
     return tl::unexpected(marker.error());
   }
@@ -71,6 +81,9 @@ Result<std::unique_ptr<LogStore>> LogStore::open(const LogStoreOptions& options,
   }
   if (!status.ok()) {
     return tl::unexpected(to_error(status, kOpening, options.dir));
+  }
+  if (!marker->store.empty()) {
+    return open_custom_log(options, marker->instance, std::move(*lock), recovered);
   }
   return SegmentLog::open(options, *marker, std::move(*lock), recovered);
 }

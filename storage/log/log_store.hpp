@@ -2,7 +2,7 @@
 
 // The durable log of one replica: entries, vote, purge point, identity, peer bindings.
 // Knows nothing of Raft's protocol. Not thread-safe: one owner, the log store actor (or its thread).
-// It consists of segments (segments/segment_log.hpp).
+// It consists of segments (segments/segment_log.hpp), or lies in an application's store (custom_log.hpp).
 
 #include <cstdint>
 #include <memory>
@@ -23,6 +23,10 @@
 namespace rocksdb {
 class Env;
 }  // namespace rocksdb
+
+namespace kiwi {
+struct LogStorageFactory;
+}  // namespace kiwi
 
 namespace kiwi::storage {
 
@@ -57,6 +61,8 @@ struct LogStoreOptions {
   /// Of that snapshot, see LogWrite::reset_membership.
   LogId installed_membership_id;
   Membership installed_membership;
+  /// Null, or the default value: the segment log.
+  std::shared_ptr<const LogStorageFactory> custom = {};
 };
 
 /// What open() found.

@@ -33,36 +33,6 @@ std::unique_ptr<rocksdb::Env> own_env(const LogStoreOptions& options) {
   return options.env == nullptr ? rocksdb::NewCompositeEnv(real_log_files()) : nullptr;
 }
 
-/// What the steps add to the log together, in order. What one appends and a later one truncates is never
-/// written.
-std::vector<const Entry*> entries_that_stay(const std::vector<LogWrite>& steps) {
-  std::vector<const Entry*> fresh;
-  for (const auto& step : steps) {
-    if (step.reset_to != LogId{}) {
-      fresh.clear();
-    }
-    while (step.truncate_from && !fresh.empty() && fresh.back()->id.index >= step.truncate_from) {
-      fresh.pop_back();
-    }
-    for (const auto& entry : step.entries) {
-      fresh.push_back(&entry);
-    }
-  }
-  return fresh;
-}
-
-/// In ascending order of nodes, one for each.
-void bind(std::vector<PeerBinding>& bindings, const PeerBinding& binding) {
-  const auto place =
-      std::lower_bound(bindings.begin(), bindings.end(), binding,
-                       [](const PeerBinding& a, const PeerBinding& b) { return a.node < b.node; });
-  if (place != bindings.end() && place->node == binding.node) {
-    *place = binding;
-  } else {
-    bindings.insert(place, binding);
-  }
-}
-
 }  // namespace
 
 SegmentLog::SegmentLog(const LogStoreOptions& options, const LogMarker& marker,
@@ -111,11 +81,7 @@ Result<std::unique_ptr<LogStore>> SegmentLog::open(const LogStoreOptions& option
     KIWI_MARK("log.torn_tail_cut");
   }
   log->names_ = {found.identity, found.bindings};
-  log->shape_ = {contents->state, found.runs, {}, {}};
-  log->shape_.members.edit() = {found.base_membership, found.memberships};
-  for (const auto& binding : found.bindings) {
-    log->shape_.bound.edit().insert(binding.node);
-  }
+  log->shape_ = shape_of(contents->state, found);
   log->entries_ = std::move(contents->entries);
   log->next_segment_ = contents->listed.back() + 1;
 
@@ -359,7 +325,7 @@ std::optional<Result<LogId>> SegmentLog::write_group(const std::vector<LogWrite>
     names = names_;
     for (const auto& step : group) {
       if (step.has_binding)
-        bind(names->bindings, step.binding);
+        add_binding(names->bindings, step.binding);
     }
   }
   if (auto written = put(std::move(next), entries_that_stay(group), names ? &*names : nullptr); !written) {
@@ -412,7 +378,7 @@ Result<void> SegmentLog::begin_new_cluster(const Identity& identity, const LogWr
   next.apply(step);
   Names names{identity, {}};
   if (step.has_binding) {
-    bind(names.bindings, step.binding);
+    add_binding(names.bindings, step.binding);
   }
   return put(std::move(next), entries_that_stay({step}), &names);
 }
