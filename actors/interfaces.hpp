@@ -186,19 +186,6 @@ struct Submit {
   bool listens = false;
 };
 
-// --- embedding: one write or read, answered by a promise.
-struct Propose {
-  static constexpr const char* name = "Propose";
-  Bytes payload;
-  auto fields() { return std::tie(payload); }
-};
-struct Query {
-  static constexpr const char* name = "Query";
-  Bytes payload;
-  bool stale = false;
-  auto fields() { return std::tie(payload, stale); }
-};
-
 // --- peers
 struct FromPeer {
   static constexpr const char* name = "FromPeer";

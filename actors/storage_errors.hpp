@@ -6,6 +6,7 @@
 #include <caf/all.hpp>
 
 #include "actors/inspect.hpp"
+#include "kiwi/errors.hpp"
 #include "messages/storage_error.hpp"
 
 namespace kiwi {
@@ -20,5 +21,3 @@ StorageError storage_error_of(const caf::error& error, StorageSubject subject, S
 void register_storage_errors(caf::actor_system_config& config);
 
 }  // namespace kiwi
-
-CAF_ERROR_CODE_ENUM(kiwi::StorageKind, "storage")

@@ -10,7 +10,7 @@ include(CMakePackageConfigHelpers)
 set(KIWI_PARTS messages raft storage statemachine server actors)
 set(KIWI_PART_TARGETS ${KIWI_PARTS})
 list(TRANSFORM KIWI_PART_TARGETS PREPEND kiwi_)
-install(TARGETS kiwi kiwi_embedding ${KIWI_PART_TARGETS} EXPORT kiwiTargets)
+install(TARGETS kiwi kiwi_embedding kiwi_embedding_base ${KIWI_PART_TARGETS} EXPORT kiwiTargets)
 install(TARGETS kiwi-node)
 
 install(DIRECTORY include/kiwi DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} FILES_MATCHING PATTERN "*.hpp")

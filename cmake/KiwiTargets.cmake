@@ -1,5 +1,5 @@
 # Helpers: kiwi_library(NAME SOURCES ... LINK ...), kiwi_program(...), kiwi_test(...).
-# Every target gets the project's warnings as errors and the source root as include path.
+# Every target gets the project's warnings as errors and the source root and include/ as include paths.
 
 function(kiwi_settings target)
   target_compile_options(${target} PRIVATE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Werror)
@@ -12,7 +12,8 @@ endfunction()
 function(kiwi_archive target sources link)
   add_library(${target} STATIC ${sources})
   target_include_directories(${target} PUBLIC
-    $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}> $<INSTALL_INTERFACE:include/kiwi/internal>)
+    $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}> $<INSTALL_INTERFACE:include/kiwi/internal>
+    $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:include>)
   target_link_libraries(${target} PUBLIC ${link})
   kiwi_settings(${target})
 endfunction()
@@ -47,7 +48,7 @@ function(kiwi_library name)
   else()
     set(objects kiwi_${name}_objects)
     add_library(${objects} OBJECT ${ARG_SOURCES})
-    target_include_directories(${objects} PUBLIC ${PROJECT_SOURCE_DIR})
+    target_include_directories(${objects} PUBLIC ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include)
     target_link_libraries(${objects} PUBLIC ${ARG_LINK})
     kiwi_settings(${objects})
     set(sources ${ARG_FAULT_SOURCES} $<TARGET_OBJECTS:${objects}>)

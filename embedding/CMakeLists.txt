@@ -1,9 +1,22 @@
-kiwi_library(embedding
+# What needs no actors, for kiwi-node's command line as well.
+kiwi_library(embedding_base
   SOURCES
+    check_options.cpp
+    os/memory_limit.cpp
+    os/random_number.cpp
+  LINK kiwi::messages)
+kiwi_library(embedding FAULT_VARIANT
+  SOURCES
+    admin_calls.cpp
+    api_actor.cpp
+    errors.cpp
+    event_queues.cpp
+    node.cpp
+    os/process.cpp
     redis.cpp
     replica.cpp
-  LINK kiwi::actors)
-target_include_directories(kiwi_embedding PUBLIC
-  $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:include>)
+    start_node.cpp
+  LINK kiwi::embedding_base kiwi::actors)
 target_compile_features(kiwi_embedding PUBLIC cxx_std_20)
-target_precompile_headers(kiwi_embedding REUSE_FROM kiwi_actors_objects)
+target_precompile_headers(kiwi_embedding_objects REUSE_FROM kiwi_actors_objects)
+set_source_files_properties(os/process.cpp PROPERTIES COMPILE_DEFINITIONS KIWI_VERSION="${PROJECT_VERSION}")

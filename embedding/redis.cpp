@@ -1,4 +1,4 @@
-#include "kiwi/redis.hpp"
+#include "kiwi/redis_commands.hpp"
 
 #include <utility>
 
@@ -57,6 +57,11 @@ bool is_write(const Bytes& command) {
   const auto request = decode_request(command);
   const auto* spec = request ? find_command(request->command) : nullptr;
   return spec != nullptr && spec->place == CommandPlace::write;
+}
+
+std::vector<Bytes> arguments_of(const Bytes& command) {
+  auto request = decode_request(command);
+  return request ? std::move(request->command.args) : std::vector<Bytes>();
 }
 
 }  // namespace kiwi

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "kiwi/types/requests.hpp"
 #include "messages/bytes.hpp"
 #include "messages/ids.hpp"
 #include "messages/reply.hpp"
@@ -38,15 +39,6 @@ struct ClientRequest {
   SessionHeader session = {};  // needs feature level 3
   auto fields() { return std::tie(command, database, session); }
   friend bool operator==(const ClientRequest&, const ClientRequest&) = default;
-};
-
-/// What applying it gave. A command's own error is a reply; it never interrupts Raft.
-struct ClientResponse {
-  static constexpr const char* name = "ClientResponse";
-  Index index;  // of the entry, or the applied index a read was served at
-  Reply reply;
-  auto fields() { return std::tie(index, reply); }
-  friend bool operator==(const ClientResponse&, const ClientResponse&) = default;
 };
 
 }  // namespace kiwi

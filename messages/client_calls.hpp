@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "kiwi/types/requests.hpp"
 #include "messages/apply_effects.hpp"
 #include "messages/bytes.hpp"
 #include "messages/ids.hpp"
@@ -29,24 +30,8 @@ struct ClientCommand {
   Bytes payload;          // an encoded ClientRequest
   bool fast = false;      // a read that takes no longer than a lookup of its keys
   bool any_node = false;  // a follower forwards it even where it redirects other commands
-  auto fields() { return std::tie(client, slot, mode, payload, fast, any_node); }
-};
-
-/// How a command ended. Safety rule 9: refusals surely did nothing; `unknown` may have happened or may yet.
-enum class AnswerKind : std::uint8_t {
-  done,            // `reply` is the command's reply, errors of its own included
-  not_leader,      // refused; `leader` says who leads
-  no_leader,       // refused; nobody is known to lead, or the leader is not ready
-  no_cluster,      // refused; this node belongs to no cluster yet
-  overloaded,      // refused; a limit is reached
-  too_large,       // refused; above kMaxRequestBytes
-  loading,         // refused; this node has not caught up since its start
-  stopping,        // refused; the node is shutting down or its storage failed
-  handing_over,    // refused; leadership is on its way to another node
-  removed,         // refused; this node was removed from its cluster
-  no_space,        // refused; the disk of this leader, or those of a majority, are nearly full
-  out_of_service,  // refused; this node's data is closed, and opened again as soon as that can be
-  unknown,         // leadership lost, or no answer in time: may have happened or may yet
+  bool forward = false;   // it is served as under ReplicaOptions::forward, on a leader too
+  auto fields() { return std::tie(client, slot, mode, payload, fast, any_node, forward); }
 };
 
 struct Answer {

@@ -29,9 +29,7 @@ bool read_host(std::string& host) {
   return host.find(':') == std::string::npos || is_ipv6(host);
 }
 
-}  // namespace
-
-tl::expected<NodeAddress, std::string> parse_address(const std::string& text) {
+tl::expected<NodeAddress, std::string> read_address(const std::string& text, bool needs_redis_port) {
   auto bad = [&](const std::string& why) {
     return tl::unexpected("'" + text + "' is not HOST:REDISPORT@RAFTPORT: " + why);
   };
@@ -45,13 +43,30 @@ tl::expected<NodeAddress, std::string> parse_address(const std::string& text) {
   a.host = text.substr(0, colon);
   if (!read_host(a.host))
     return bad("an IPv6 address goes in brackets, before the port");
-  if (!read_port(std::string_view(text).substr(colon + 1, at - colon - 1), a.redis_port))
+  const auto redis_port = std::string_view(text).substr(colon + 1, at - colon - 1);
+  if ((needs_redis_port || redis_port != "0") && !read_port(redis_port, a.redis_port))
     return bad("REDISPORT must be 1 to 65535");
   if (!read_port(std::string_view(text).substr(at + 1), a.raft_port))
     return bad("RAFTPORT must be 1 to 65535");
   if (a.redis_port == a.raft_port)
     return bad("the two ports are the same");
   return a;
+}
+
+}  // namespace
+
+tl::expected<NodeAddress, std::string> parse_address(const std::string& text) {
+  return read_address(text, true);
+}
+
+tl::expected<NodeAddress, std::string> parse_member_address(const std::string& text) {
+  return read_address(text, false);
+}
+
+bool is_plain_host(std::string_view host) {
+  constexpr std::size_t kLongestName = 255;
+  return host.size() <= kLongestName &&
+         std::all_of(host.begin(), host.end(), [](char c) { return c > ' ' && c <= '~' && c != ','; });
 }
 
 tl::expected<HostPort, std::string> parse_host_port(const std::string& text) {

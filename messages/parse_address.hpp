@@ -12,15 +12,11 @@ namespace kiwi {
 /// HOST:REDISPORT@RAFTPORT. The host is a name, an IPv4 address, or an IPv6 address: in brackets, or bare as
 /// Redis Cluster and to_string(NodeAddress) print it. An error says what is wrong.
 tl::expected<NodeAddress, std::string> parse_address(const std::string& text);
+/// The same for any member of a cluster: REDISPORT may be 0, as that of an embedded replica without one.
+tl::expected<NodeAddress, std::string> parse_member_address(const std::string& text);
+/// A host goes into replies whose fields are parted by spaces, commas and line ends.
+bool is_plain_host(std::string_view host);
 
-/// HOST:PORT, and where a cluster answers there.
-struct HostPort {
-  static constexpr const char* name = "HostPort";
-  std::string host;
-  std::uint16_t port = 0;
-  auto fields() { return std::tie(host, port); }
-  friend bool operator==(const HostPort&, const HostPort&) = default;
-};
 tl::expected<HostPort, std::string> parse_host_port(const std::string& text);
 std::string to_string(const HostPort& target);
 

@@ -1,6 +1,5 @@
-kiwi_library(memory_limit SOURCES os/memory_limit.cpp)
-kiwi_library(node_options SOURCES config_file.cpp flag_values.cpp help_format.cpp options.cpp os/random_number.cpp settings.cpp
-  LINK kiwi::messages CLI11::CLI11)
+kiwi_library(node_options SOURCES config_file.cpp flag_values.cpp help_format.cpp options.cpp settings.cpp
+  LINK kiwi::embedding_base CLI11::CLI11)
 kiwi_library(node_log SOURCES node_log.cpp os/log_output.cpp os/standard_streams.cpp repeat_limit.cpp
   LINK kiwi::messages spdlog::spdlog)
 find_package(nlohmann_json 3.11 REQUIRED)
@@ -19,7 +18,7 @@ kiwi_library(node_commands
     commands/stopped_directory.cpp
   LINK kiwi::node_options kiwi::actors kiwi::statemachine nlohmann_json::nlohmann_json)
 kiwi_program(kiwi-node
-  SOURCES main.cpp os/background.cpp os/descriptors.cpp os/heap.cpp os/process.cpp run_node.cpp version.cpp
-  LINK kiwi::node_commands kiwi::node_log kiwi::node_options kiwi::memory_limit kiwi::actors kiwi::statemachine)
+  SOURCES main.cpp os/background.cpp os/descriptors.cpp os/heap.cpp run_node.cpp version.cpp
+  LINK kiwi::node_commands kiwi::node_log kiwi::node_options kiwi::embedding)
 target_compile_definitions(kiwi-node PRIVATE KIWI_VERSION="${PROJECT_VERSION}")
 add_subdirectory(fault)

@@ -6,8 +6,9 @@
 #include <cstdlib>
 #include <filesystem>
 #include <map>
-#include <set>
 
+#include "embedding/check_options.hpp"
+#include "embedding/option_bounds.hpp"
 #include "messages/assert.hpp"
 #include "node/flag_values.hpp"
 #include "node/help_format.hpp"
@@ -32,22 +33,32 @@ const std::map<std::string, std::uint64_t> kTimes = {
     {"ms", 1}, {"s", 1'000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}};
 
 /// A size in bytes, with or without a unit; KB, MB and GB are KiB, MiB and GiB.
-CLI::Option* add_size(CLI::App& app, const char* flag, std::uint64_t& value, std::uint64_t least,
-                      const char* help, std::uint64_t most = 1ull << 50) {
+CLI::Option* add_size(CLI::App& app, const char* flag, std::uint64_t& value, const char* help) {
   return app.add_option(flag, value, help)
       ->transform(with_fractions(CLI::AsSizeValue(false)))
-      ->check(CLI::Range(least, most))
       ->option_text("SIZE");
 }
 
-/// A number within bounds, whose default the help shows.
+/// A number whose default the help shows.
 template <class Number>
-void add_number(CLI::App& app, const char* flag, const char* value_name, Number& value, Number least,
-                Number most, const char* help) {
-  app.add_option(flag, value, help)
-      ->check(CLI::Range(least, most))
+CLI::Option* add_number(CLI::App& app, const char* flag, const char* value_name, Number& value,
+                        const char* help) {
+  return app.add_option(flag, value, help)->option_text(value_name)->capture_default_str();
+}
+
+/// One of some words, in any letter case, each of which stands for a value. The first is the default.
+template <class Value>
+void add_choice(CLI::App& app, const char* flag, const char* value_name, Value& value,
+                const std::vector<std::pair<std::string, Value>>& choices, const char* help) {
+  std::vector<std::string> words;
+  for (const auto& choice : choices) words.push_back(choice.first);
+  const auto choose = [&value, choices](const std::string& word) {
+    value = std::ranges::find(choices, word, &std::pair<std::string, Value>::first)->second;
+  };
+  app.add_option_function<std::string>(flag, choose, help)
+      ->transform(CLI::IsMember(words, CLI::ignore_case))
       ->option_text(value_name)
-      ->capture_default_str();
+      ->default_str(words.front());
 }
 
 void define_identity(CLI::App& app, NodeOptions& o, Raw& raw) {
@@ -72,44 +83,31 @@ void define_clients(CLI::App& app, NodeOptions& o) {
   app.add_option("--bind", o.bind, "Local address to listen on")
       ->option_text("ADDR")
       ->default_str("the host of --address");
-  add_number(app, "--max-clients", "N", o.max_clients, 1u, 1'000'000u,
-             "Maximum number of client connections");
-  add_size(app, "--max-in-flight", o.max_in_flight_bytes, 64u << 10,
+  add_number(app, "--max-clients", "N", o.max_clients, "Maximum number of client connections");
+  add_size(app, "--max-in-flight", o.max_in_flight_bytes,
            "With this many bytes of commands unanswered, connections are served in rotation; less shortens "
-           "the wait of single commands beside deep pipelines",
-           16u << 20)
+           "the wait of single commands beside deep pipelines")
       ->default_str("8MiB");
-  add_size(app, "--client-query-buffer-limit", o.client_query_buffer_bytes, 64u << 10,
+  add_size(app, "--client-query-buffer-limit", o.client_query_buffer_bytes,
            "Requests of one client that are read ahead while its replies wait; a client that fills this and "
            "takes no replies is closed")
       ->default_str("256MiB");
-  add_size(app, "--total-query-buffer-limit", o.total_query_buffer_bytes, 64u << 10,
-           "The same for all clients together")
+  add_size(app, "--total-query-buffer-limit", o.total_query_buffer_bytes, "The same for all clients together")
       ->default_str("1GiB");
-  add_number(app, "--timeout", "SECONDS", o.idle_timeout_s, 0u, 2'147'483'647u,
+  add_number(app, "--timeout", "SECONDS", o.idle_timeout_s,
              "A client that is idle for longer is closed; 0 turns this off");
   add_number(
-      app, "--tcp-keepalive", "SECONDS", o.tcp_keepalive_s, 0u, 32'767u,
+      app, "--tcp-keepalive", "SECONDS", o.tcp_keepalive_s,
       "A silent client's host is probed after this long, and dropped after twice this; 0 turns this off");
-  add_number(app, "--request-timeout-ms", "MS", o.request_timeout_ms, 100u, 600'000u,
+  add_number(app, "--request-timeout-ms", "MS", o.request_timeout_ms,
              "A command that waits longer to be admitted is rejected; one that waits longer for the cluster "
              "gets -TIMEOUT, and its outcome is unknown");
 }
 
-/// The name is one word of the message +switch-master.
-std::string master_name_error(const std::string& name) {
-  const bool one_word =
-      !name.empty() && std::ranges::all_of(name, [](char c) { return c >= '!' && c <= '~'; });
-  return one_word ? "" : "must be one word of printable ASCII";
-}
-
 void define_discovery(CLI::App& app, NodeOptions& o) {
   app.option_defaults()->group("Clients");
-  app.add_option("--cluster-enabled", o.cluster_enabled,
-                 "What clients are told: yes (a Redis Cluster of one shard) or no (a standalone Redis)")
-      ->transform(CLI::IsMember({"yes", "no"}, CLI::ignore_case))
-      ->option_text("yes|no")
-      ->capture_default_str();
+  add_choice(app, "--cluster-enabled", "yes|no", o.cluster_enabled, {{"yes", true}, {"no", false}},
+             "What clients are told: yes (a Redis Cluster of one shard) or no (a standalone Redis)");
   app.add_option("--sentinel-master-name", o.sentinel_master_name,
                  "The name under which SENTINEL reports the leader")
       ->check(master_name_error)
@@ -119,39 +117,34 @@ void define_discovery(CLI::App& app, NodeOptions& o) {
 
 void define_raft(CLI::App& app, NodeOptions& o) {
   app.option_defaults()->group("Raft");
-  add_number(app, "--election-timeout-ms", "MS", o.election_timeout_ms, 50u, 60'000u,
+  add_number(app, "--election-timeout-ms", "MS", o.election_timeout_ms,
              "A follower that hears no leader for one to two times this long campaigns");
-  add_number(app, "--heartbeat-ms", "MS", o.heartbeat_ms, 10u, 10'000u, "Time between a leader's heartbeats");
+  add_number(app, "--heartbeat-ms", "MS", o.heartbeat_ms, "Time between a leader's heartbeats");
   add_number(
-      app, "--extra-follower-ms", "MS", o.extra_follower_ms, 0u, 1'000u,
+      app, "--extra-follower-ms", "MS", o.extra_follower_ms,
       "How often a leader sends new entries to deferred followers, which no majority needs; 0 defers none");
-  add_number(app, "--max-feature-level", "N", o.max_feature_level, kBaseFeatureLevel, kNewestFeatureLevel,
+  add_number(app, "--max-feature-level", "N", o.max_feature_level,
              "The cluster activates no higher feature level; a lower value keeps a downgrade possible");
-  app.add_option(
-         "--follower-mode", o.follower_mode,
-         "What a node that does not lead does with writes and linearizable reads: redirect (MOVED) or "
-         "forward (it serves them, and waits through an election)")
-      ->transform(CLI::IsMember({"redirect", "forward"}, CLI::ignore_case))
-      ->option_text("MODE")
-      ->capture_default_str();
-  app.add_option("--read-mode", o.read_mode,
-                 "How a leader confirms a linearizable read: quorum (a ReadIndex round) or lease (by its "
-                 "clock). Leases need the same mode, election timeout and heartbeat on all nodes; see "
-                 "docs/guarantees.md")
-      ->transform(CLI::IsMember({"quorum", "lease"}, CLI::ignore_case))
-      ->option_text("MODE")
-      ->capture_default_str();
+  add_choice(app, "--follower-mode", "MODE", o.follower_mode,
+             {{"redirect", FollowerMode::redirect}, {"forward", FollowerMode::forward}},
+             "What a node that does not lead does with writes and linearizable reads: redirect (MOVED) or "
+             "forward (it serves them, and waits through an election)");
+  add_choice(app, "--read-mode", "MODE", o.read_mode,
+             {{"quorum", ReadMode::quorum}, {"lease", ReadMode::lease}},
+             "How a leader confirms a linearizable read: quorum (a ReadIndex round) or lease (by its "
+             "clock). Leases need the same mode, election timeout and heartbeat on all nodes; see "
+             "docs/guarantees.md");
 }
 
 void define_storage(CLI::App& app, NodeOptions& o) {
   app.option_defaults()->group("Storage");
-  add_size(app, "--cache", o.cache_bytes, 1ull << 20,
-           "Memory for the record cache, the block cache and the key-existence cache", 1ull << 40)
+  add_size(app, "--cache", o.cache_bytes,
+           "Memory for the record cache, the block cache and the key-existence cache")
       ->default_str("an eighth of the memory, 96MiB to 1GiB");
-  add_size(app, "--disk-reserve", o.disk_reserve_bytes, 0,
+  add_size(app, "--disk-reserve", o.disk_reserve_bytes,
            "With less free disk space a node rejects writes and transfers leadership; 0 turns this off")
       ->default_str("512MiB");
-  add_size(app, "--scrub-rate", o.scrub_rate_bytes, 0,
+  add_size(app, "--scrub-rate", o.scrub_rate_bytes,
            "Bytes per second of the log, and as many of the data, that are read again to verify their "
            "checksums; 0 turns this off")
       ->default_str("0");
@@ -159,27 +152,25 @@ void define_storage(CLI::App& app, NodeOptions& o) {
 
 void define_log_retention(CLI::App& app, NodeOptions& o) {
   app.option_defaults()->group("Raft log and snapshots");
-  add_size(app, "--log-keep", o.log_keep_bytes, 1ull << 10,
-           "The log is purged when it is a quarter larger than this")
+  add_size(app, "--log-keep", o.log_keep_bytes, "The log is purged when it is a quarter larger than this")
       ->default_str("64MiB");
-  add_number(app, "--log-keep-entries", "N", o.log_keep_entries, std::uint64_t{16}, std::uint64_t{1} << 40,
+  add_number(app, "--log-keep-entries", "N", o.log_keep_entries,
              "The log is purged when it has a quarter more entries than this");
   app.add_option("--log-keep-age", o.log_keep_age_ms, "Older entries are purged in any case")
       ->transform(with_fractions(CLI::AsNumberWithUnit(kTimes, CLI::AsNumberWithUnit::UNIT_REQUIRED)))
-      ->check(CLI::Range(std::uint64_t{1'000}, std::uint64_t{1} << 50))
       ->option_text("TIME")
       ->default_str("7d");
-  add_size(app, "--log-laggard", o.log_laggard_bytes, 1ull << 10,
+  add_size(app, "--log-laggard", o.log_laggard_bytes,
            "A live lagging follower holds back a purge until the log has this size; then it gets a snapshot")
       ->default_str("128MiB");
   add_size(
-      app, "--snapshot-rate", o.snapshot_rate_bytes, 0,
+      app, "--snapshot-rate", o.snapshot_rate_bytes,
       "Rate limit of snapshot transfers in bytes per second, to all followers together; at least 128KiB, "
       "or 0 for none")
       ->default_str("32MiB");
 }
 
-void define_process(CLI::App& app, NodeOptions& o, Raw& raw) {
+void define_process(CLI::App& app, ProgramOptions& o, Raw& raw) {
   app.option_defaults()->group("Process");
   app.add_option("--config", raw.config,
                  "File with one \"flag = value\" per line; the environment and the command line override it")
@@ -192,14 +183,15 @@ void define_process(CLI::App& app, NodeOptions& o, Raw& raw) {
   app.add_option("--log-file", o.log_file, "Append the log to this file; SIGHUP reopens it")
       ->option_text("FILE")
       ->default_str("standard output");
-  add_number(app, "--worker-threads", "N", o.worker_threads, 1u, 64u, "Threads of the actor scheduler");
-  add_number(app, "--background-nice", "N", o.background_nice, 0u, 10u,
+  add_number(app, "--worker-threads", "N", o.worker_threads, "Threads of the actor scheduler")
+      ->check(CLI::Range(1u, 64u));
+  add_number(app, "--background-nice", "N", o.background_nice,
              "Added to the nice value of compactions, write-back and snapshots");
   app.add_flag("--version", raw.version, "Print the version and exit");
 }
 
 /// One definition of every flag; the environment and the config file's lines go through the same one.
-void define(CLI::App& app, NodeOptions& o, Raw& raw) {
+void define(CLI::App& app, ProgramOptions& o, Raw& raw) {
   define_identity(app, o, raw);
   define_clients(app, o);
   define_discovery(app, o);
@@ -207,26 +199,16 @@ void define(CLI::App& app, NodeOptions& o, Raw& raw) {
   define_storage(app, o);
   define_log_retention(app, o);
   define_process(app, o, raw);
+  for_each_bounded_option([&app](const auto& bounds) {
+    if (bounds.flag != nullptr)
+      app.get_option(bounds.flag)->check(CLI::Range(bounds.least, bounds.most));
+  });
   for (auto* option : app.get_options()) {
     option->take_last();
     if (const auto type = option->get_type_name(); type.starts_with("UINT") || type.starts_with("INT"))
       option->transform(plain_decimal);
   }
   app.get_option("--id")->transform([&raw](const std::string& text) { return raw.id_text = text; });
-}
-
-/// The flags without their dashes, except those that only print something.
-std::vector<std::string> setting_keys() {
-  CLI::App app;
-  app.set_help_flag();
-  NodeOptions o;
-  Raw raw;
-  define(app, o, raw);
-  std::vector<std::string> keys;
-  for (const auto* option : app.get_options())
-    if (option->get_single_name() != "version")
-      keys.push_back(option->get_single_name());
-  return keys;
 }
 
 const char* kAbout =
@@ -254,7 +236,7 @@ Usage usage_error(const std::string& text) {
 }
 
 /// Parses `arguments`; an error's text, or nothing.
-std::optional<std::string> parse_into(std::vector<std::string> arguments, NodeOptions& o, Raw& raw) {
+std::optional<std::string> parse_into(std::vector<std::string> arguments, ProgramOptions& o, Raw& raw) {
   CLI::App app;
   app.set_help_flag();
   define(app, o, raw);
@@ -278,7 +260,7 @@ std::optional<std::string> parse_into(std::vector<std::string> arguments, NodeOp
 
 std::string help_text() {
   CLI::App app(kAbout, "kiwi-node");
-  NodeOptions o;
+  ProgramOptions o;
   Raw raw;
   define(app, o, raw);
   app.formatter(help_format());
@@ -294,7 +276,7 @@ tl::expected<std::vector<std::string>, std::string> arguments_of(const std::vect
     const auto own = setting.value.empty()
                          ? std::vector<std::string>{"--" + setting.key, ""}
                          : std::vector<std::string>{"--" + setting.key + "=" + setting.value};
-    NodeOptions scratch;
+    ProgramOptions scratch;
     Raw scratch_raw;
     if (auto error = parse_into(own, scratch, scratch_raw))
       return tl::unexpected(setting.where + ": " + *error);
@@ -305,7 +287,7 @@ tl::expected<std::vector<std::string>, std::string> arguments_of(const std::vect
 
 /// Earlier versions kept comments and single quotes in a value, and read 010 as 8. A node that they made
 /// from the same settings must find its directory and be accepted by it.
-void add_former_reading(NodeOptions& o, const Raw& raw, const NodeOptions& command_line,
+void add_former_reading(ProgramOptions& o, const Raw& raw, const ProgramOptions& command_line,
                         const std::vector<Setting>& settings) {
   if (const NodeId id(std::strtoull(raw.id_text.c_str(), nullptr, 0)); id != o.id)
     o.former_id = id;
@@ -331,10 +313,21 @@ bool is_inside(const std::string& path, const std::string& directory) {
 
 }  // namespace
 
+std::vector<std::string> setting_keys() {
+  CLI::App app;
+  app.set_help_flag();
+  ProgramOptions o;
+  Raw raw;
+  define(app, o, raw);
+  std::vector<std::string> keys;
+  for (const auto* option : app.get_options())
+    if (option->get_single_name() != "version")
+      keys.push_back(option->get_single_name());
+  return keys;
+}
+
 tl::expected<std::vector<Member>, std::string> parse_cluster(const std::string& text) {
   std::vector<Member> members;
-  std::set<NodeId> ids;
-  std::set<std::string> addresses;
   for (std::size_t begin = 0; begin <= text.size();) {
     auto end = std::min(text.find(',', begin), text.size());
     auto part = trim_blanks(text.substr(begin, end - begin));
@@ -349,24 +342,22 @@ tl::expected<std::vector<Member>, std::string> parse_cluster(const std::string& 
     auto [stop, error] = std::from_chars(id.data(), id.data() + id.size(), m.id.value);
     if (error != std::errc{} || stop != id.data() + id.size() || !m.id)
       return tl::unexpected("'" + id + "' is not a node id (1 or more)");
-    auto address = parse_address(trim_blanks(part.substr(equals + 1)));
+    auto address = parse_member_address(trim_blanks(part.substr(equals + 1)));
     if (!address)
       return tl::unexpected(address.error());
     m.address = *address;
-    if (!ids.insert(m.id).second)
-      return tl::unexpected("node id " + to_string(m.id) + " stands twice");
-    if (!addresses.insert(to_string(m.address)).second)
-      return tl::unexpected("address " + to_string(m.address) + " stands twice");
     members.push_back(std::move(m));
   }
+  if (auto error = member_list_error(members); !error.empty())
+    return tl::unexpected(std::move(error));
   return members;
 }
 
-tl::expected<NodeOptions, Usage> parse_options(const std::vector<std::string>& arguments) {
+tl::expected<ProgramOptions, Usage> parse_options(const std::vector<std::string>& arguments) {
   if (std::find_if(arguments.begin(), arguments.end(),
                    [](const auto& a) { return a == "--help" || a == "-h"; }) != arguments.end())
     return tl::unexpected(Usage{help_text(), 0});
-  NodeOptions first;
+  ProgramOptions first;
   Raw raw;
   if (auto error = parse_into(arguments, first, raw))
     return tl::unexpected(usage_error(*error));
@@ -380,7 +371,7 @@ tl::expected<NodeOptions, Usage> parse_options(const std::vector<std::string>& a
   if (!all)
     return tl::unexpected(usage_error(all.error()));
   all->insert(all->end(), arguments.begin(), arguments.end());  // the last value of a flag wins
-  NodeOptions o;
+  ProgramOptions o;
   raw = {};
   if (auto error = parse_into(*all, o, raw))
     return tl::unexpected(usage_error(*error));
@@ -416,9 +407,8 @@ tl::expected<NodeOptions, Usage> parse_options(const std::vector<std::string>& a
   }
   if (!o.log_file.empty() && is_inside(o.log_file, o.dir))
     return tl::unexpected(usage_error("--log-file must be outside the data directory " + o.dir));
-  if (o.heartbeat_ms * 2 > o.election_timeout_ms)
-    return tl::unexpected(usage_error("--election-timeout-ms must be at least twice --heartbeat-ms"));
-  o.tick_ms = std::max(10u, std::min(50u, o.heartbeat_ms));
+  if (const auto error = check_options(o, OptionNames::flags); !error.empty())
+    return tl::unexpected(usage_error(error));
   return o;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// One node as a process: opens its data, starts its actors, waits for a signal or its own end.
+// One node as a process: starts a Node (kiwi/node.hpp), and waits for a signal or its own end.
 
 #include <caf/actor_system_config.hpp>
 #include <cstdint>
@@ -28,6 +28,6 @@ struct NodeSeams {
 
 /// The exit code of the process (messages/limits.hpp). Takes SIGTERM, SIGINT and SIGHUP for itself; call it
 /// once.
-int run_node(const NodeOptions& options, const NodeSeams& seams = {});
+int run_node(const ProgramOptions& options, const NodeSeams& seams = {});
 
 }  // namespace kiwi

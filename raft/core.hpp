@@ -184,6 +184,7 @@ class Core {
   std::uint64_t log_bytes() const { return sizes_.bytes(); }
   bool has_cluster() const;
   const Membership& membership() const;
+  const MembershipHistory& memberships() const { return memberships_; }
   /// Leader: the no-op of its term is committed, so reads can be served.
   bool leader_ready() const;
   /// Leader, Options::lease: a read that comes now needs no round, by the clock of the last set_clock().

@@ -32,7 +32,9 @@ std::string list_text(const std::vector<NodeId>& ids) {
 }
 
 bool share_a_port(const NodeAddress& a, const NodeAddress& b) {
-  const auto used = [&](std::uint16_t port) { return port == b.redis_port || port == b.raft_port; };
+  const auto used = [&](std::uint16_t port) {
+    return port != 0 && (port == b.redis_port || port == b.raft_port);
+  };
   return a.host == b.host && (used(a.redis_port) || used(a.raft_port));
 }
 

@@ -31,6 +31,7 @@ struct AdminCall {
   InstanceId instance;
   ClusterId cluster;
   Bytes command;  // the operator's, as an encoded ClientRequest, for a node that forwards it; may be empty
+  bool any_node = false;  // a follower forwards it even where it redirects other calls
 };
 
 struct AdminAnswer {

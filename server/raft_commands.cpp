@@ -28,13 +28,6 @@ std::optional<std::uint64_t> number(std::string_view text, int base = 10) {
   return value;
 }
 
-/// The host goes into replies whose fields are parted by spaces, commas and line ends.
-bool is_plain_host(std::string_view host) {
-  constexpr std::size_t kLongestName = 255;
-  return host.size() <= kLongestName &&
-         std::all_of(host.begin(), host.end(), [](char c) { return c > ' ' && c <= '~' && c != ','; });
-}
-
 /// Reads the arguments of one command from left to right; the first problem stays.
 class Words {
  public:
@@ -56,7 +49,7 @@ class Words {
     return NodeId(id.value_or(0));
   }
   NodeAddress address() {
-    auto parsed = more() ? parse_address(std::string(peek()))
+    auto parsed = more() ? parse_member_address(std::string(peek()))
                          : tl::expected<NodeAddress, std::string>(tl::make_unexpected("no address"));
     if (!parsed)
       fail(parsed.error());

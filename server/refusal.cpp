@@ -10,6 +10,8 @@ Reply refusal(AnswerKind kind, const NodeAddress& leader, std::uint16_t slot) {
     case AnswerKind::done:
       break;
     case AnswerKind::not_leader:
+      if (leader.redis_port == 0)
+        return Reply::error("CLUSTERDOWN the leader has no Redis port");
       return Reply::error("MOVED " + std::to_string(slot) + " " + leader.host + ":" +
                           std::to_string(leader.redis_port));
     case AnswerKind::no_leader:

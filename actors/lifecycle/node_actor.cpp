@@ -146,6 +146,8 @@ void NodeState::serve(OpenedReplica opened) {
                                            "raft"};
   const auto actors = parts.in_start_order();
   for (std::size_t i = 0; i < actors.size(); ++i) adopt(actors[i], kNames[i]);
+  if (plan.on_replica)
+    plan.on_replica(replica, true);
   listen(0);
 }
 
@@ -327,6 +329,8 @@ void NodeState::stand_by(const StorageError& why) {
   standby = spawn_standby(self->system(), plan.replica.place, {identity, to_string(why)});
   replica = caf::actor_cast<ReplicaActor>(standby);
   adopt(caf::actor_cast<caf::actor>(standby), "standby");
+  if (plan.on_replica)
+    plan.on_replica(replica, false);
   listen(0);
   self->delayed_send(self, pause, OpenAgain{life});
 }

@@ -45,6 +45,8 @@ struct NodeStart {
   /// Opens the data again after a failure that passes (comes_back). Runs in an actor of its own; may take
   /// long. Empty: every failure ends the node.
   std::function<Result<OpenedReplica>()> reopen;
+  /// Called with each replica that is started, and with each standby (`in_service` false). May be empty.
+  std::function<void(const ReplicaActor&, bool in_service)> on_replica;
 };
 
 /// True: the data can be opened again in the same process. A full disk, whoever met it: nothing is

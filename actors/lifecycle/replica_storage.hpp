@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "kiwi/types/machine_factory.hpp"
 #include "messages/storage_error.hpp"
 #include "raft/core.hpp"
 #include "statemachine/state_machine.hpp"
@@ -15,10 +16,6 @@
 #include "storage/log/log_store.hpp"
 
 namespace kiwi {
-
-/// Opens the replica's state machine in `dir` (DIR/data). `initial`: the membership before any entry.
-using MachineFactory =
-    std::function<Result<std::unique_ptr<StateMachine>>(const std::string& dir, const Membership& initial)>;
 
 struct OpenOptions {
   std::string dir;                      // made if it does not exist

@@ -278,6 +278,7 @@ void RaftState::apply(std::vector<Entry> entries, std::vector<ReadsBetween> read
       }
     }
   }
+  batch.observed = keep_for_observer(entries);
   batch.handed = self->clock().now();
   applying.push_back(std::move(batch));
   if (!reads.empty())
@@ -294,6 +295,7 @@ void RaftState::applied(Applied& m) {
   const auto took = since(batch.handed);
   note_stage(Stage::apply, took);
   pace.applied(took);
+  report_applied(batch.observed, m);
   auto first = Index(m.applied.index.value + 1 - m.replies.size());
   for (auto& [i, who] : batch.waiting) answer(who.origin, ClientResponse{first + i, std::move(m.replies[i])});
   forwarded_applied(batch, m);
@@ -324,6 +326,7 @@ void RaftState::role_changed() {
   last_leader = core->leader();
   follow_membership();
   announce_leader();
+  report_leader();
 }
 
 void RaftState::announce_leader() {
@@ -350,6 +353,9 @@ void RaftState::membership_changed() {
       "learners=\"{}\" change={}",
       options.id.value, change.configuration.value, change.committed, ids(m.voters), ids(m.outgoing_voters),
       ids(m.learners), raft::to_string(change.phase));
+  if (!change.entry)
+    report_membership();  // the initial one is in no entry
+  report_leader();        // its address may be new
   follow_membership();
 }
 
@@ -441,6 +447,7 @@ ReplicaImpl::behavior_type raft_behavior(RaftState::Self self, std::shared_ptr<R
       [s](DigestRequest& m) { return s->self->delegate(s->storage, std::move(m)); },
       [s](const Bootstrap&) { return s->bootstrap(); },
       [s](AdminCall& m) { return s->admin(m); },
+      [s](Observe& m) { return s->observe(std::move(m)); },
       // itself
       [s](caf::tick_atom) { s->tick(); },
       [s](caf::flush_atom) { s->drive(); },

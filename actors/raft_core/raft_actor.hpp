@@ -12,6 +12,7 @@
 //   raft_address.cpp  this node's own address, when the membership changes it
 //   raft_admin.cpp    changes of membership, transfers of leadership, joining
 //   raft_snapshots.cpp  who gets one, and the install of one
+//   raft_observer.cpp what subscribers are told
 //   raft_room.cpp     how full the disk is
 //   raft_status.cpp   what INFO and CLUSTER are made from
 
@@ -25,6 +26,7 @@
 #include <vector>
 
 #include "actors/raft_core/forwarder.hpp"
+#include "actors/raft_core/observer.hpp"
 #include "actors/raft_core/replica_options.hpp"
 #include "actors/raft_core/room_watch.hpp"
 #include "actors/raft_core/round_pace.hpp"
@@ -33,8 +35,9 @@
 
 namespace kiwi {
 
-using ReplicaImpl = ReplicaActor::extend<caf::reacts_to<caf::tick_atom>, caf::reacts_to<caf::flush_atom>,
-                                         caf::reacts_to<caf::forward_atom>>;
+using ReplicaImpl =
+    ReplicaActor::extend<caf::reacts_to<caf::tick_atom>, caf::reacts_to<caf::flush_atom>,
+                         caf::reacts_to<caf::forward_atom>, caf::replies_to<Observe>::with<Observed>>;
 
 /// A tick of the leader's own (rule 8).
 struct OwnTick {};
@@ -77,6 +80,7 @@ struct RaftState {
   struct Applying {
     std::vector<std::pair<std::size_t, Waiting>> waiting;
     std::vector<std::pair<std::size_t, SessionHeader>> forwarded;  // by this node
+    std::vector<Entry> observed;                                   // see keep_for_observer
     Index last;
     std::chrono::steady_clock::time_point handed{};
   };
@@ -238,10 +242,23 @@ struct RaftState {
   void read_index_ready(const raft::ReadyRead& read);
   /// To a peer, or to this node itself.
   void send_forwarding(NodeId to, PeerMessage message);
-  bool forwards_admin() const;
+  /// Clients cannot be redirected to it.
+  bool leader_lacks_redis_port() const;
+  bool forwards_admin(const AdminCall& call = {}) const;
   void forward_admin(caf::response_promise promise, Bytes command, bool is_marker);
   void serve_admin_request(NodeId from, const AdminRequest& request);
   void admin_answered(const AdminResponse& response);
+
+  // --- raft_observer.cpp
+  Observed observe(Observe wanted);
+  LeaderChanged leader_now() const;
+  std::optional<MembershipChanged> committed_membership() const;
+  /// Those of a batch that the observer hears of once they are applied.
+  std::vector<Entry> keep_for_observer(const std::vector<Entry>& entries) const;
+  void report_applied(const std::vector<Entry>& entries, const Applied& result);
+  void report_leader();
+  void report_membership();
+  void report_install(Index last);
 
   // --- raft_levels.cpp
   bool lacks_level(const Bytes& payload) const;
@@ -398,6 +415,8 @@ struct RaftState {
   std::uint64_t asked_promptly_tick = 0;                    // when the leader last got a ForwardRequest
   std::deque<Postponed> postponed;
   std::uint64_t ticks_with_leader = 0;
+
+  Observe observer;
 
   std::vector<Outbox> outbox;
   caf::actor_id follow_up_port = 0;                          // 0: none so far

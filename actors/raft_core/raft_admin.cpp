@@ -51,8 +51,7 @@ bool passes_soon(ChangeRefusal::Kind kind) {
 }  // namespace
 
 caf::result<AdminAnswer> RaftState::admin(AdminCall& m) {
-  // A node that asks for itself follows the redirection.
-  if (!m.command.empty() && !m.instance && m.what != AdminCall::What::join && forwards_admin()) {
+  if (!m.command.empty() && m.what != AdminCall::What::join && forwards_admin(m)) {
     auto promise = self->make_response_promise<AdminAnswer>();
     forward_admin(promise, std::move(m.command), false);
     return promise;

@@ -348,7 +348,7 @@ AnswerKind RaftState::not_serving() const {
   if (core->removed())
     return AnswerKind::removed;
   auto leader = core->leader();
-  const bool known = leader && leader != options.id && leader_address().redis_port != 0;
+  const bool known = leader && leader != options.id && leader_address().raft_port != 0;
   return known ? AnswerKind::not_leader : AnswerKind::no_leader;
 }
 

@@ -26,7 +26,7 @@ bool RaftState::goes_to_forwarder(const ClientCommand& command) const {
   if (!forwarder->idle() && forwarder->serves(command.client))
     return true;
   const bool leads = core->role() == raft::Role::leader;
-  if (!options.forward && (leads || !command.any_node))
+  if (!options.forward && !command.forward && (leads || !(command.any_node || leader_lacks_redis_port())))
     return false;
   return (leads || command.mode != CommandMode::stale_read) && !writers.contains(command.client) &&
          can_forward();
@@ -164,8 +164,16 @@ void RaftState::read_index_ready(const raft::ReadyRead& read) {
     send_forwarding(asked.mapped().node, ReadIndexResponse{asked.mapped().round, read.at, read.now_ms});
 }
 
-bool RaftState::forwards_admin() const {
-  return options.forward && core->leader() && core->leader() != options.id && can_forward();
+bool RaftState::leader_lacks_redis_port() const {
+  const auto* leader = core->membership().find(core->leader());
+  return leader != nullptr && leader->address.redis_port == 0;
+}
+
+bool RaftState::forwards_admin(const AdminCall& call) const {
+  // A node that asks for itself follows the redirection, if there can be one.
+  const bool wanted = call.any_node || (options.forward && !call.instance) || leader_lacks_redis_port();
+  return wanted && core->leader() && core->leader() != options.id &&
+         core->committed_feature_level() >= kFeatureLevel3 && !core->removed();
 }
 
 void RaftState::forward_admin(caf::response_promise promise, Bytes command, bool is_marker) {

@@ -33,7 +33,7 @@ bool RaftState::must_postpone(const Submit& m) const {
     return false;
   return !postponed.empty() || std::ranges::any_of(m.commands, [this](const ClientCommand& command) {
     const bool would_forward =
-        (options.forward || command.any_node) && command.mode != CommandMode::stale_read;
+        (options.forward || command.any_node || command.forward) && command.mode != CommandMode::stale_read;
     return would_forward || needs_activation(command.payload);
   });
 }

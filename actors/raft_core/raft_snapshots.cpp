@@ -111,6 +111,7 @@ void RaftState::snapshot_received(SnapshotReceived& m) {
             core->installed(meta);
             forwarder->entries_missed();
             tell_listeners(ApplyEffects::missed());
+            report_install(meta.last_log_id.index);
             schedule_drive();
           },
           [this](const caf::error& e) { fail(e, StorageSubject::snapshot, StorageVerb::write); });

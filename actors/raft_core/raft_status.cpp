@@ -22,7 +22,7 @@ NodeStatus RaftState::status_without_figures() const {
   s.removed = core->removed() && core->role() != raft::Role::leader;
   if (s.leader && !s.membership.contains(s.leader)) {
     s.leader_outside.address = s.leader == options.id ? options.address : leader_address();
-    s.leader_outside.id = s.leader_outside.address.redis_port != 0 ? s.leader : NodeId();
+    s.leader_outside.id = s.leader_outside.address.raft_port != 0 ? s.leader : NodeId();
   }
   s.commit = core->commit();
   s.applied = core->applied();

@@ -1,6 +1,7 @@
 #pragma once
 
-// Kiwi inside a CAF application: everything of include/kiwi/. Link kiwi::kiwi.
+// Kiwi inside a CAF application: EmbeddedReplica, with the internal headers that it stands on. Link
+// kiwi::kiwi. <kiwi/node.hpp> can do more, and includes nothing internal.
 
 #include "kiwi/redis.hpp"
 #include "kiwi/replica.hpp"

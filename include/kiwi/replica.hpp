@@ -64,11 +64,9 @@
 #include "actors/lifecycle/replica_storage.hpp"
 #include "actors/replica_errors.hpp"
 #include "actors/storage_errors.hpp"
+#include "kiwi/errors.hpp"
 
 namespace kiwi {
-
-/// Lets caf::actor_system::render print the errors "replica" and "storage". Call before the system is made.
-void register_errors(caf::actor_system_config& config);
 
 struct EmbeddedOptions {
   /// Made at the first start, with everything above it. Belongs to one replica at a time.

@@ -9,13 +9,13 @@
 #include <cstdio>
 
 #include "actors/lifecycle/replica_storage.hpp"
+#include "embedding/os/random_number.hpp"
 #include "messages/cluster_id.hpp"
 #include "messages/hex.hpp"
 #include "node/commands/as_owner.hpp"
 #include "node/commands/inspection.hpp"
 #include "node/commands/run.hpp"
 #include "node/commands/stopped_directory.hpp"
-#include "node/os/random_number.hpp"
 #include "statemachine/backup/restore_directory.hpp"
 #include "statemachine/redis/redis_machine.hpp"
 

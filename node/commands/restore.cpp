@@ -4,13 +4,13 @@
 #include <string>
 
 #include "actors/snapshot_builder/snapshot_manifest_check.hpp"
+#include "embedding/os/random_number.hpp"
 #include "messages/cluster_id.hpp"
 #include "node/commands/as_owner.hpp"
 #include "node/commands/inspection.hpp"
 #include "node/commands/progress.hpp"
 #include "node/commands/run.hpp"
 #include "node/options.hpp"
-#include "node/os/random_number.hpp"
 #include "statemachine/backup/backup_folder.hpp"
 #include "statemachine/backup/restore_directory.hpp"
 

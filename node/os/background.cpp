@@ -2,18 +2,13 @@
 
 #include <pthread.h>
 #include <signal.h>
-#include <unistd.h>
 
 #include <thread>
-#include <tuple>
 
+#include "embedding/os/process.hpp"
 #include "storage/fs/real_env.hpp"
 
 namespace kiwi {
-
-void lower_own_priority(std::uint32_t nice) {
-  std::ignore = ::nice(static_cast<int>(nice));  // on Linux of one thread, not of the process
-}
 
 void start_merge_threads(std::uint32_t nice) {
   // They inherit it. RocksDB's own way knows only nice 19, with which merges would hardly run on a busy

@@ -13,11 +13,7 @@
 
 namespace kiwi {
 
-/// Adds `nice` to the nice value of the calling thread, and of those that it starts later. There is no way
-/// back without privileges. Where the system refuses, the thread stays as it is.
-void lower_own_priority(std::uint32_t nice);
-
-/// Starts RocksDB's threads for merges with that much more than the caller's nice value. Requires that no
+/// Starts RocksDB's threads for merges with `nice` more than the caller's nice value. Requires that no
 /// database was opened and no real file touched (storage/fs/real_env.hpp): threads that are there stay as
 /// they are.
 void start_merge_threads(std::uint32_t nice);

@@ -7,8 +7,8 @@
 #include <cstdlib>
 #include <string>
 
+#include "embedding/os/process.hpp"
 #include "node/os/heap_gauge.hpp"
-#include "node/os/process.hpp"
 
 namespace kiwi {
 

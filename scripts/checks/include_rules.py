@@ -83,6 +83,10 @@ EXTRA = {
     # The abort handler writes to file descriptor 2 itself.
     "messages/assert.cpp": {"posix"},
 }
+# Public headers include only each other and these libraries. Any folder may include them, but for those of
+# version 0.1.0, which stand on internal ones.
+PUBLIC_LIBRARIES = {"caf/", "spdlog/", "cereal/", "tl/"}
+RELEASED = {"kiwi/kiwi.hpp", "kiwi/redis.hpp", "kiwi/replica.hpp", "kiwi/state_machine.hpp"}
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 # C headers of the standard library that look like POSIX ones do not occur: the style wants <cstdint>.
 
@@ -103,7 +107,24 @@ def layer_breach(path, name):
     return None
 
 
+def is_public(name):
+    return name.startswith("kiwi/") and name not in RELEASED
+
+
+def public_breach(path, name):
+    is_standard = "/" not in name and "." not in name
+    if path.removeprefix("include/") in RELEASED or is_standard or is_public(name):
+        return None
+    if name.startswith(tuple(PUBLIC_LIBRARIES | EXTRA.get(path, set()))):
+        return None
+    return f"a public header may not include {name}"
+
+
 def breach(path, bracket, name):
+    if path.startswith("include/"):
+        return public_breach(path, name)
+    if is_public(name):
+        return None
     folder = folder_of(path)
     if folder not in PROJECT:
         return f"{folder}/ has no rule here"
@@ -126,7 +147,7 @@ def main():
     root, files = sys.argv[1], sys.argv[2:]
     breaches = 0
     for path in files:
-        if path.split("/", 1)[0] not in PROJECT:
+        if path.split("/", 1)[0] not in {*PROJECT, "include"}:
             continue
         with open(os.path.join(root, path), encoding="utf-8") as file:
             for number, line in enumerate(file, 1):

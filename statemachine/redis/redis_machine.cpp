@@ -26,9 +26,11 @@ namespace {
 
 std::optional<Reply> reject_unknown(const Bytes& payload) {
   const auto request = decode_request(payload);
-  if (request && request->session.node)
+  if (!request)
+    return Reply::error("ERR the command cannot be decoded: " + request.error().what);
+  if (request->session.node)
     return Reply::error("ERR only a node's own requests belong to a session");
-  if (!request || find_handler(request->command.args[0].view()) != nullptr)
+  if (find_handler(request->command.args[0].view()) != nullptr)
     return std::nullopt;
   return Reply::error(unknown_command_error(request->command));
 }

@@ -8,5 +8,5 @@ kiwi_test(node_test
     os/trim_pace_test.cpp
     repeat_limit_test.cpp
     ${PROJECT_SOURCE_DIR}/node/version.cpp
-  LINK kiwi::memory_limit kiwi::node_log kiwi::node_options)
+  LINK kiwi::node_log kiwi::node_options)
 target_compile_definitions(node_test PRIVATE KIWI_VERSION="${PROJECT_VERSION}")

@@ -9,10 +9,10 @@
 namespace kiwi {
 namespace {
 
-NodeOptions options_of(const std::vector<std::string>& arguments) {
+ProgramOptions options_of(const std::vector<std::string>& arguments) {
   const auto options = parse_options(arguments);
   EXPECT_TRUE(options) << options.error().text;
-  return options.value_or(NodeOptions{});
+  return options.value_or(ProgramOptions{});
 }
 
 TEST(Options, NumbersAreDecimal) {
@@ -38,7 +38,7 @@ TEST(Options, SizesAndTimesTakeFractions) {
 TEST(Options, ChoicesTakeAnyLetterCase) {
   EXPECT_EQ(options_of({"--log-level", "WARN"}).log_level, "warn");
   EXPECT_EQ(options_of({"--log-level", "Warning"}).log_level, "warn");
-  EXPECT_EQ(options_of({"--read-mode", "Lease"}).read_mode, "lease");
+  EXPECT_EQ(options_of({"--read-mode", "Lease"}).read_mode, ReadMode::lease);
 }
 
 TEST(Options, TheMemberListTakesBlanks) {

@@ -1,6 +1,6 @@
 // Control groups as the kernel shows them, in a folder of our own.
 
-#include "node/os/memory_limit.hpp"
+#include "embedding/os/memory_limit.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "node/os/process.hpp"
+#include "embedding/os/process.hpp"
 
 #include <spdlog/logger.h>
 #include <sys/resource.h>
@@ -9,10 +9,13 @@
 #include <chrono>
 #include <climits>
 #include <cstdio>
+#include <ctime>
 #include <fstream>
 #include <random>
+#include <tuple>
 
-#include "node/os/memory_limit.hpp"
+#include "embedding/os/memory_limit.hpp"
+#include "messages/assert.hpp"
 
 namespace kiwi {
 
@@ -22,15 +25,10 @@ std::uint64_t in_microseconds(const timeval& t) {
   return static_cast<std::uint64_t>(t.tv_sec) * 1'000'000 + static_cast<std::uint64_t>(t.tv_usec);
 }
 
-std::string absolute(const std::string& path) {
-  char buffer[PATH_MAX];
-  return ::realpath(path.c_str(), buffer) != nullptr ? std::string(buffer) : path;
-}
-
-std::string redis_log_level(const std::string& level) {
-  if (level == "trace" || level == "debug")
+std::string redis_log_level(spdlog::level::level_enum level) {
+  if (level <= spdlog::level::debug)
     return "debug";
-  return level == "info" ? "notice" : "warning";
+  return level == spdlog::level::info ? "notice" : "warning";
 }
 
 spdlog::level::level_enum own_log_level(std::string_view redis_level) {
@@ -41,6 +39,11 @@ spdlog::level::level_enum own_log_level(std::string_view redis_level) {
 
 }  // namespace
 
+std::string real_path(const std::string& path) {
+  char buffer[PATH_MAX];
+  return ::realpath(path.c_str(), buffer) != nullptr ? std::string(buffer) : path;
+}
+
 std::uint64_t resident_bytes() {
   std::ifstream statm("/proc/self/statm");
   std::uint64_t size = 0, resident = 0;
@@ -50,8 +53,7 @@ std::uint64_t resident_bytes() {
 
 std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& options,
                                                           const storage::Identity& identity,
-                                                          const DescriptorShares& descriptors,
-                                                          const std::shared_ptr<spdlog::logger>& log) {
+                                                          const EnvironmentHook& hook) {
   auto e = std::make_shared<ServerEnvironment>();
   e->kiwi_version = KIWI_VERSION;
   std::random_device device;
@@ -65,25 +67,25 @@ std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& opt
   utsname system{};
   if (::uname(&system) == 0)
     e->os = std::string(system.sysname) + " " + system.release + " " + system.machine;
-  e->executable = absolute("/proc/self/exe");
-  e->config_file = options.config.empty() ? "" : absolute(options.config);
-  e->forwards = options.follower_mode == "forward";
-  e->cluster_enabled = options.cluster_enabled == "yes";
+  e->executable = real_path("/proc/self/exe");
+  e->forwards = options.follower_mode == FollowerMode::forward;
+  e->cluster_enabled = options.cluster_enabled;
   e->master_name = options.sentinel_master_name;
   ConfigFacts facts;
   facts.cluster_enabled = e->cluster_enabled;
   facts.port = identity.address.redis_port;
   facts.bind = options.bind.empty() ? identity.address.host : options.bind;
-  facts.dir = absolute(options.dir);
-  facts.log_level = redis_log_level(options.log_level);
-  facts.read_mode = options.read_mode;
-  facts.limits = {.max_clients = descriptors.clients,
+  facts.dir = real_path(options.dir);
+  facts.log_level = redis_log_level(options.log->level());
+  facts.read_mode = options.read_mode == ReadMode::lease ? "lease" : "quorum";
+  facts.limits = {.max_clients = options.max_clients,
                   .max_backlog_bytes = options.client_query_buffer_bytes,
                   .max_total_backlog_bytes = options.total_query_buffer_bytes,
                   .idle_timeout_s = options.idle_timeout_s,
                   .tcp_keepalive_s = options.tcp_keepalive_s};
-  facts.set_log_level = [log](std::string_view level) { log->set_level(own_log_level(level)); };
-  facts.fit_clients = [descriptors](std::uint64_t wanted) { return fit_clients(descriptors, wanted); };
+  facts.set_log_level = [log = options.log](std::string_view level) { log->set_level(own_log_level(level)); };
+  if (hook)
+    hook(*e, facts);
   e->config = std::make_shared<ServerConfig>(std::move(facts));
   return e;
 }
@@ -106,6 +108,23 @@ std::function<ProcessFigures()> make_process_probe() {
     f.total_memory_bytes = physical_memory_bytes();
     return f;
   };
+}
+
+std::uint64_t system_clock_ms() {
+  using namespace std::chrono;
+  return static_cast<std::uint64_t>(
+      duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count());
+}
+
+std::uint64_t boot_clock_us() {
+  timespec now{};
+  const int done = ::clock_gettime(CLOCK_BOOTTIME, &now);
+  KIWI_ASSERT(done == 0, "CLOCK_BOOTTIME is there since Linux 2.6.39");
+  return static_cast<std::uint64_t>(now.tv_sec) * 1'000'000 + static_cast<std::uint64_t>(now.tv_nsec) / 1000;
+}
+
+void lower_own_priority(std::uint32_t nice) {
+  std::ignore = ::nice(static_cast<int>(nice));  // on Linux of one thread, not of the process
 }
 
 }  // namespace kiwi

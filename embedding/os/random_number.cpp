@@ -1,4 +1,4 @@
-#include "node/os/random_number.hpp"
+#include "embedding/os/random_number.hpp"
 
 #include <random>
 

@@ -1,4 +1,4 @@
-#include "node/os/memory_limit.hpp"
+#include "embedding/os/memory_limit.hpp"
 
 #include <unistd.h>
 

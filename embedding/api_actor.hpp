@@ -1,0 +1,35 @@
+#pragma once
+
+// The actor behind Node::actor(). To the raft actor it is one more port of clients, so its proposals and
+// queries take the forwarder's way. It outlives the replicas of its node: an application keeps one handle,
+// and its subscriptions, while the node reopens its data.
+
+#include <cstdint>
+
+#include "actors/interfaces.hpp"
+#include "actors/runtime/spawn_mode.hpp"
+#include "kiwi/node.hpp"
+#include "statemachine/machine_traits.hpp"
+
+namespace kiwi {
+
+/// See NodeStart::on_replica.
+struct ReplicaStarted {
+  ReplicaActor replica;
+  bool in_service = false;
+};
+
+using ApiActor = NodeApi::extend<caf::reacts_to<ReplicaStarted>>;
+
+struct ApiOptions {
+  MachineTraits machine;
+  std::uint32_t request_timeout_ms = 0;
+  bool serves_peers = false;
+};
+
+/// `place` is that of the raft actor, so that neither runs away from the other. It ends by an exit message.
+ApiActor spawn_api(caf::actor_system& system, CorePlace place, ApiOptions options);
+
+}  // namespace kiwi
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::ReplicaStarted)

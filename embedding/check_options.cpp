@@ -1,0 +1,85 @@
+#include "embedding/check_options.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "embedding/option_bounds.hpp"
+#include "messages/limits.hpp"
+#include "messages/parse_address.hpp"
+
+namespace kiwi {
+namespace {
+
+std::string address_error(const NodeAddress& address) {
+  if (address.host.empty() || !is_plain_host(address.host))
+    return "the host is neither a name nor an IP address";
+  const auto parsed = parse_member_address(to_string(address));
+  if (!parsed)
+    return parsed.error();
+  return *parsed == address ? "" : "the host goes without brackets";
+}
+
+std::string bounds_error(const NodeOptions& options, OptionNames names) {
+  const NodeOptions defaults;  // one of them may stand for "choose for me"
+  std::string error;
+  for_each_bounded_option([&](const auto& bounds) {
+    const auto value = options.*bounds.member;
+    if (!error.empty() || value == defaults.*bounds.member || (value >= bounds.least && value <= bounds.most))
+      return;
+    error = std::string(names == OptionNames::flags && bounds.flag ? bounds.flag : bounds.name) + " is " +
+            std::to_string(value) + ", and must be " + std::to_string(bounds.least) + " to " +
+            std::to_string(bounds.most);
+  });
+  return error;
+}
+
+}  // namespace
+
+std::string master_name_error(const std::string& name) {
+  // It is one word of the message +switch-master.
+  const bool one_word =
+      !name.empty() && std::ranges::all_of(name, [](char c) { return c >= '!' && c <= '~'; });
+  return one_word ? "" : "must be one word of printable ASCII";
+}
+
+std::string member_list_error(const std::vector<Member>& members) {
+  if (members.size() > kMaxMembers)
+    return "a cluster has at most " + std::to_string(kMaxMembers) + " members";
+  std::set<NodeId> ids;
+  std::set<std::string> addresses;
+  for (const auto& member : members) {
+    if (!member.id)
+      return "'0' is not a node id (1 or more)";
+    if (const auto error = address_error(member.address); !error.empty())
+      return "node " + to_string(member.id) + ": " + error;
+    if (!ids.insert(member.id).second)
+      return "node id " + to_string(member.id) + " stands twice";
+    if (!addresses.insert(to_string(member.address)).second)
+      return "address " + to_string(member.address) + " stands twice";
+  }
+  return {};
+}
+
+std::string check_options(const NodeOptions& o, OptionNames names) {
+  const auto named = [names](const char* member, const char* flag) {
+    return std::string(names == OptionNames::flags ? flag : member);
+  };
+  if (o.dir.empty() || o.dir.find('\0') != std::string::npos)
+    return named("dir", "--dir") + " is no path";
+  if (const auto error = o.address ? address_error(*o.address) : ""; !error.empty())
+    return named("address", "--address") + ": " + error;
+  if (const auto error = member_list_error(o.initial_cluster); !error.empty())
+    return named("initial_cluster", "--initial-cluster") + ": " + error;
+  if (o.bootstrap && !o.initial_cluster.empty())
+    return "bootstrap and initial_cluster exclude each other";
+  if (const auto error = master_name_error(o.sentinel_master_name); !error.empty())
+    return named("sentinel_master_name", "--sentinel-master-name") + " " + error;
+  if (auto error = bounds_error(o, names); !error.empty())
+    return error;
+  if (o.heartbeat_ms * 2 > o.election_timeout_ms)
+    return named("election_timeout_ms", "--election-timeout-ms") + " must be at least twice " +
+           named("heartbeat_ms", "--heartbeat-ms");
+  return {};
+}
+
+}  // namespace kiwi

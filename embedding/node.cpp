@@ -1,0 +1,65 @@
+#include "kiwi/node.hpp"
+
+#include <algorithm>
+#include <thread>
+
+#include "embedding/check_options.hpp"
+#include "embedding/start_node.hpp"
+
+namespace kiwi {
+
+caf::expected<Node> Node::open(caf::actor_system& system, NodeOptions options) {
+  if (auto error = check_options(options, OptionNames::members); !error.empty())
+    return invalid_option(std::move(error));
+  auto parts = NodeParts::start(system, std::move(options), {});
+  if (!parts)
+    return std::move(parts.error());
+  return std::move(parts->node);
+}
+
+Node& Node::operator=(Node&& other) noexcept {
+  if (this != &other) {
+    stop();
+    owner_ = std::move(other.owner_);
+    api_ = std::move(other.api_);
+    ended_ = std::move(other.ended_);
+    stopping_ = std::move(other.stopping_);
+  }
+  return *this;
+}
+
+bool Node::running() const {
+  return ended_.valid() && ended_.wait_for(std::chrono::seconds(0)) != std::future_status::ready;
+}
+
+bool Node::wait_until_ready(std::chrono::milliseconds limit) const {
+  constexpr std::chrono::milliseconds kPause{5};
+  limit = std::min<std::chrono::milliseconds>(limit, std::chrono::years(100));  // more overflows the clock
+  const auto end = std::chrono::steady_clock::now() + limit;
+  while (running()) {
+    bool ready = false;
+    const caf::scoped_actor self{api_->home_system()};
+    self->request(api_, limit, GetStatus{})
+        .receive([&](const NodeSummary& summary) { ready = summary.ready; }, [](const caf::error&) {});
+    if (ready || std::chrono::steady_clock::now() >= end)
+      return ready;
+    std::this_thread::sleep_for(kPause);
+  }
+  return false;
+}
+
+void Node::begin_stop() const {
+  // Only once: the owner takes a second request as "at once", and transfers no leadership.
+  if (running() && !stopping_->exchange(true))
+    caf::anon_send_exit(owner_, caf::exit_reason::user_shutdown);
+}
+
+caf::error Node::stop() const {
+  if (!ended_.valid())
+    return caf::none;
+  begin_stop();
+  const auto& reason = ended_.get();
+  return reason == caf::exit_reason::user_shutdown ? caf::error{} : reason;
+}
+
+}  // namespace kiwi

@@ -1,0 +1,250 @@
+#include "embedding/start_node.hpp"
+
+#include <spdlog/sinks/null_sink.h>
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <future>
+#include <utility>
+
+#include "actors/lifecycle/replica_network.hpp"
+#include "actors/storage_errors.hpp"
+#include "embedding/api_actor.hpp"
+#include "embedding/os/memory_limit.hpp"
+#include "embedding/os/random_number.hpp"
+#include "statemachine/redis/redis_machine.hpp"
+#include "storage/snapshot/backup_staging.hpp"
+
+namespace kiwi {
+namespace {
+
+/// Not opened with less room on the disk. RocksDB 7.8 as Debian builds it fails an assertion when even the
+/// first bytes of an opening cannot be written.
+constexpr std::uint64_t kLeastFreeBytes = 1u << 20;
+/// The Redis machine's data goes to the disk once in so many times log_keep_bytes.
+constexpr std::uint64_t kFlushDistance = 4;
+/// Of entries that followers may still lack; older ones come from the disk, or its cache.
+constexpr std::uint64_t kCachedLogBytes = 8u << 20;
+
+bool has_own_machine(const NodeOptions& o) { return static_cast<bool>(o.make_machine); }
+
+// --- The data
+
+/// Buffers of this size, but not the same on every node: all write the same, and would empty theirs in the
+/// same moment.
+std::uint64_t apart(NodeId node, std::uint64_t bytes) { return bytes - node.value % 4 * (bytes / 8); }
+
+/// A memtable. It needs room on the disk later, when writes are refused already: far less than the reserve.
+std::uint64_t memtable_bytes(const NodeOptions& o) {
+  constexpr std::uint64_t kMost = 32u << 20;
+  return apart(o.id, o.disk_reserve_bytes == 0
+                         ? kMost
+                         : std::clamp<std::uint64_t>(o.disk_reserve_bytes / 8, 1u << 20, kMost));
+}
+
+MachineFactory redis_machine(const NodeOptions& o, rocksdb::Env* env) {
+  const auto cached = o.cache_bytes != 0 ? o.cache_bytes : default_cache_bytes(memory_limit_bytes());
+  RedisMachineOptions options;
+  options.env = env;
+  options.max_open_files = static_cast<int>(o.max_open_files);
+  // The more it gathers, the less often a key that changes is written to a table.
+  options.unwritten_bytes = apart(o.id, std::clamp<std::uint64_t>(cached / 4, 64u << 20, 256u << 20));
+  options.write_buffer_bytes = std::min(memtable_bytes(o), options.write_buffer_bytes);
+  options.key_memory_bytes = cached / 4;
+  options.record_cache_bytes = options.block_cache_bytes = cached / 8 * 3;
+  return
+      [options](const std::string& dir, const Membership& initial) -> Result<std::unique_ptr<StateMachine>> {
+        auto here = options;
+        here.dir = dir;
+        return RedisMachine::open(here, initial);
+      };
+}
+
+/// The application's code may throw, or give nothing.
+MachineFactory guarded_factory(MachineFactory make) {
+  return [make = std::move(make)](const std::string& dir,
+                                  const Membership& initial) -> Result<std::unique_ptr<StateMachine>> {
+    StorageError error{StorageSubject::state_machine, StorageVerb::open, StorageKind::io,
+                       "make_machine gave no state machine", StorageOutcome::not_written};
+    try {
+      if (auto machine = make(dir, initial); !machine || *machine != nullptr)
+        return machine;
+    } catch (const std::exception& thrown) {
+      error.cause = thrown.what();
+    }
+    return tl::unexpected(std::move(error));
+  };
+}
+
+void make_cluster_of_one(OpenOptions& open) {
+  if (!open.id)
+    open.id = NodeId(1);
+  if (!open.address)
+    open.address = NodeAddress{"127.0.0.1", 0, 0};  // nobody asks for it
+  open.initial_cluster = {Member{open.id, *open.address}};
+}
+
+OpenOptions open_options(const NodeOptions& o, const NodeHooks& hooks) {
+  OpenOptions open;
+  open.dir = o.dir;
+  open.id = o.id;
+  open.address = o.address;
+  open.initial_cluster = o.initial_cluster;
+  open.cluster_token = o.cluster_token;
+  open.new_instance = InstanceId(random_number());
+  open.least_free_bytes = kLeastFreeBytes;
+  open.log_segment_bytes = memtable_bytes(o);
+  if (hooks.open)
+    hooks.open(open);
+  if (!open.make_machine)
+    open.make_machine = has_own_machine(o) ? guarded_factory(o.make_machine) : redis_machine(o, open.env);
+  storage::LogStoreOptions log;
+  log.dir = o.dir + "/log";
+  log.env = open.env;
+  if (o.bootstrap && !storage::LogStore::exists(log))
+    make_cluster_of_one(open);
+  return open;
+}
+
+Result<OpenedReplica> open_data(const NodeOptions& o, const NodeHooks& hooks) {
+  auto opened = open_replica(open_options(o, hooks));
+  if (!opened)
+    return opened;
+  // Version 0.1.0's backup, run by root, leaves this folder to root. It is empty then, and made again.
+  if (const auto snapshots = o.dir + "/snapshots"; ::access(snapshots.c_str(), W_OK) != 0)
+    ::rmdir(snapshots.c_str());
+  if (auto cleared = storage::remove_stale_backup_staging(opened->env, o.dir); !cleared)
+    o.log->warn("event=backup_staging_not_removed cause=\"{}\"", cleared.error().cause);
+  o.log->info("event=opened dir={} node={} created={} term={} last={} applied={} torn_bytes={}", o.dir,
+              opened->identity.node.value, opened->created, opened->restored.vote.term.value,
+              to_string(opened->restored.last), to_string(opened->restored.applied), opened->torn_bytes);
+  if (is_wildcard(opened->identity.address.host))
+    o.log->warn(
+        "event=wildcard_address address={} help=\"nodes on other hosts cannot reach this address; give a "
+        "real one with RAFT.NODE ADDRESS, and the wildcard with --bind\"",
+        to_string(opened->identity.address));
+  return opened;
+}
+
+Result<OpenedReplica> reopen_data(const NodeOptions& o, const NodeHooks& hooks, const NodeAddress& address) {
+  auto again = open_options(o, hooks);
+  again.address = address;
+  again.reopening = true;
+  again.least_free_bytes = std::max(o.disk_reserve_bytes / 2, kLeastFreeBytes);
+  return open_replica(again);
+}
+
+// --- The actors
+
+raft::Options raft_options(const NodeOptions& o, std::uint32_t tick_ms) {
+  raft::Options raft;
+  raft.formats = o.max_feature_level;
+  raft.seed = random_number();
+  raft.max_cached_bytes = kCachedLogBytes;
+  raft.heartbeat_ticks = std::max(1u, o.heartbeat_ms / tick_ms);
+  raft.election_ticks_min = std::max(2u, o.election_timeout_ms / tick_ms);
+  raft.election_ticks_max = 2 * raft.election_ticks_min;
+  raft.lease = o.read_mode == ReadMode::lease;
+  raft.compaction.keep_bytes = o.log_keep_bytes;
+  raft.compaction.keep_entries = o.log_keep_entries;
+  raft.compaction.keep_age_ms = o.log_keep_age_ms;
+  raft.compaction.flush_distance = has_own_machine(o) ? 1 : kFlushDistance;
+  raft.compaction.laggard_bytes = o.log_laggard_bytes;
+  return raft;
+}
+
+ReplicaOptions replica_options(const NodeOptions& o) {
+  ReplicaOptions r;
+  r.cluster_token = o.cluster_token;
+  r.tick_ms = std::clamp(o.heartbeat_ms, 10u, 50u);
+  r.raft = raft_options(o, r.tick_ms);
+  r.extra_follower_ms = o.extra_follower_ms;
+  r.request_timeout_ms = o.request_timeout_ms;
+  r.snapshot_bytes_per_second = o.snapshot_rate_bytes;
+  r.scrub_bytes_per_second = o.scrub_rate_bytes;
+  r.disk_reserve_bytes = o.disk_reserve_bytes;
+  r.place = o.owns_io_thread ? CorePlace::io_thread : CorePlace::scheduler;
+  r.prompt_log = o.owns_io_thread;
+  r.on_background_thread = [nice = o.background_nice] { lower_own_priority(nice); };
+  r.forward = o.follower_mode == FollowerMode::forward;
+  r.master_name = o.sentinel_master_name;
+  r.unix_clock_ms = o.unix_clock_ms ? o.unix_clock_ms : system_clock_ms;
+  r.steady_clock_us = boot_clock_us;
+  r.stages = std::make_shared<StageTimes>(boot_clock_us);
+  r.log = o.log;
+  return r;
+}
+
+NodeStart node_start(const NodeOptions& o, const NodeHooks& hooks, OpenedReplica opened) {
+  const auto address = opened.identity.address;
+  NodeStart start;
+  start.bind_address = o.bind.empty() ? address.host : o.bind;
+  start.replica = replica_options(o);
+  start.seed = random_number();
+  start.epoch = random_number();
+  start.serve_peers = address.raft_port != 0;
+  start.serve_redis = o.serve_redis && address.redis_port != 0 && !has_own_machine(o);
+  start.redis.admission.weight = o.max_in_flight_bytes;
+  start.redis.environment = make_environment(o, opened.identity, hooks.environment);
+  start.redis.process = make_process_probe();
+  start.redis.allocated_bytes = resident_bytes;  // the application's allocator may be any
+  start.redis.stages = start.replica.stages;
+  start.hands_over = true;
+  start.reopen = [o, hooks, address] { return reopen_data(o, hooks, address); };
+  start.opened = std::move(opened);
+  if (hooks.start)
+    hooks.start(start);
+  return start;
+}
+
+/// Makes the actor of the public interface, and has the node tell it of each replica.
+NodeApi connect_api(caf::actor_system& system, NodeStart& start) {
+  const auto api = spawn_api(system, start.replica.place,
+                             {.machine = start.opened.machine->traits(),
+                              .request_timeout_ms = start.replica.request_timeout_ms,
+                              .serves_peers = start.serve_peers});
+  start.on_replica = [api](const ReplicaActor& replica, bool in_service) {
+    caf::anon_send(api, ReplicaStarted{replica, in_service});
+  };
+  return caf::actor_cast<NodeApi>(api);
+}
+
+}  // namespace
+
+caf::error invalid_option(std::string text) {
+  return caf::make_error(caf::sec::invalid_argument, std::move(text));
+}
+
+caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions options,
+                                          const NodeHooks& hooks) {
+  if (!options.log)
+    options.log = std::make_shared<spdlog::logger>("kiwi", std::make_shared<spdlog::sinks::null_sink_mt>());
+  auto opened = open_data(options, hooks);
+  if (!opened)
+    return to_caf_error(opened.error());
+  auto plan = node_start(options, hooks, std::move(*opened));
+  if ((plan.serve_peers || plan.serve_redis || options.owns_io_thread) && !system.has_middleman())
+    return invalid_option("a node with ports needs actor_system_config::load<caf::io::middleman>()");
+
+  NodeParts parts{Node(), {}, {}};
+  auto& node = parts.node;
+  const auto down = std::make_shared<std::promise<caf::error>>();
+  node.ended_ = down->get_future().share();
+  node.api_ = connect_api(system, plan);
+  parts.owner = spawn_node(system, std::move(plan));
+  node.owner_ = caf::actor_cast<caf::actor>(parts.owner);
+  // In this order: who hears of the interface's end finds that the node does not run.
+  parts.owner->attach_functor([down, api = node.api_](const caf::error& reason) {
+    down->set_value(reason);
+    caf::anon_send(caf::actor_cast<caf::actor>(api), caf::exit_msg{api.address(), reason});
+  });
+  const caf::scoped_actor self{system};
+  self->request(parts.owner, caf::infinite, caf::get_atom_v)
+      .receive([&](const ReplicaActor& replica) { parts.replica = replica; }, [](const caf::error&) {});
+  if (!parts.replica)
+    return node.ended_.get();  // why it did not start; by now everything is closed again
+  return parts;
+}
+
+}  // namespace kiwi
