@@ -68,3 +68,18 @@ function(kiwi_lua_object result)
     ${LUA_ARCHIVE} ${LUA_CJSON_ARCHIVE} ${LUA_BITOP_ARCHIVE})
   set(${result} ${folder}/lua.o PARENT_SCOPE)
 endfunction()
+
+# Gives Lua's symbols other names throughout the static library `target`, where they are defined and where they are
+# used, so that an application may link a Lua of its own. That needs machine code in the library: no LTO.
+function(kiwi_rename_lua_symbols target object)
+  execute_process(COMMAND ${CMAKE_NM} --extern-only --defined-only ${object} OUTPUT_VARIABLE defined
+    COMMAND_ERROR_IS_FATAL ANY)
+  string(REGEX MATCHALL " [TDRB] [^\n]+" symbols "${defined}")
+  list(TRANSFORM symbols REPLACE "^ . (.+)" "\\1 kiwi_own_\\1")
+  list(JOIN symbols "\n" renames)
+  file(CONFIGURE OUTPUT ${object}.renames CONTENT "${renames}\n")
+  add_custom_command(TARGET ${target} POST_BUILD
+    COMMAND ${CMAKE_OBJCOPY} --redefine-syms=${object}.renames $<TARGET_FILE:${target}> VERBATIM)
+  target_compile_options(${target} PRIVATE -fno-lto)
+  target_compile_options(${target}_objects PRIVATE -fno-lto)
+endfunction()

@@ -1,8 +1,14 @@
 # Helpers: kiwi_library(NAME SOURCES ... LINK ...), kiwi_program(...), kiwi_test(...).
-# Every target gets the project's warnings as errors and the source root and include/ as include paths.
+# Every target gets the source root and include/ as include paths and, in a build of Kiwi itself, the project's
+# warnings as errors.
 
 function(kiwi_settings target)
-  target_compile_options(${target} PRIVATE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Werror)
+  get_target_property(type ${target} TYPE)
+  if(KIWI_IS_TOP_LEVEL)
+    target_compile_options(${target} PRIVATE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Werror)
+  elseif(NOT type STREQUAL "EXECUTABLE")
+    set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
+  endif()
   if(KIWI_SANITIZE)
     target_compile_options(${target} PUBLIC -fsanitize=${KIWI_SANITIZE} -fno-omit-frame-pointer)
     target_link_options(${target} PUBLIC -fsanitize=${KIWI_SANITIZE})

@@ -4,7 +4,12 @@
 # A file whose local names another file of its folder has as well is compiled alone; each is listed here. The
 # compiler says when one is missing ("redefinition", "ambiguous"), in such a build only.
 function(kiwi_compile_alone folder)
+  string(REGEX MATCH "^[^/]+" part ${folder})
   set(folder ${PROJECT_SOURCE_DIR}/${folder})
+  get_directory_property(added SUBDIRECTORIES)
+  if(NOT ${PROJECT_SOURCE_DIR}/${part} IN_LIST added AND NOT folder IN_LIST added)
+    return()
+  endif()
   list(TRANSFORM ARGN PREPEND ${folder}/)
   foreach(file IN LISTS ARGN)
     if(NOT EXISTS ${file})
@@ -30,7 +35,7 @@ kiwi_compile_alone(storage log/custom_log.cpp)
 kiwi_compile_alone(storage log/log_marker.cpp log/segments/segment_scan.cpp log/segments/segment_scrub.cpp db/verify_files.cpp db/wal_file.cpp)
 kiwi_compile_alone(storage/testing sim_fs.cpp)
 # Where these are inlined into each other, g++ 12 warns falsely about std::variant.
-if(CMAKE_UNITY_BUILD)
+if(CMAKE_UNITY_BUILD AND KIWI_BUILD_PROGRAMS)
   target_compile_options(kiwi_lab_script PRIVATE -Wno-maybe-uninitialized)
   target_compile_options(kiwi_lab_shrink PRIVATE -Wno-maybe-uninitialized)
 endif()

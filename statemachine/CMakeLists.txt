@@ -137,6 +137,7 @@ include(KiwiLua)
 kiwi_lua_object(lua_object)
 target_sources(kiwi_statemachine PRIVATE ${lua_object})
 target_sources(kiwi_statemachine_fault PRIVATE ${lua_object})
+kiwi_rename_lua_symbols(kiwi_statemachine ${lua_object})
 # Replicas must round alike, whatever processor each was built for.
 set_source_files_properties(commands/geo/geohash.cpp PROPERTIES COMPILE_OPTIONS -ffp-contract=off)
 # One batch of a unity build for each folder: a new file does not move the others into other batches.
