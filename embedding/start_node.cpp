@@ -95,6 +95,8 @@ OpenOptions open_options(const NodeOptions& o, const NodeHooks& hooks) {
   open.new_instance = InstanceId(random_number());
   open.least_free_bytes = kLeastFreeBytes;
   open.log_segment_bytes = memtable_bytes(o);
+  if (o.log_storage.open || !o.log_storage.name.empty())
+    open.log_storage = std::make_shared<const LogStorageFactory>(o.log_storage);
   if (hooks.open)
     hooks.open(open);
   if (!open.make_machine)

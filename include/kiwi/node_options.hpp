@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "kiwi/log_storage.hpp"
 #include "kiwi/types/feature_level.hpp"
 #include "kiwi/types/ids.hpp"
 #include "kiwi/types/machine_factory.hpp"
@@ -51,6 +52,8 @@ struct NodeOptions {
 
   /// Empty: Kiwi's Redis machine. Called again whenever the node reopens its data, on another thread.
   MachineFactory make_machine;
+  /// Where the Raft log is kept. Empty: Kiwi's segment log.
+  LogStorageFactory log_storage;
   /// Null: nothing is logged.
   std::shared_ptr<spdlog::logger> log;
   /// Unix milliseconds; called on any thread. Empty: the system's clock.

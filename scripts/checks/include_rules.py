@@ -75,8 +75,8 @@ EXTRA = {
     "statemachine/scripting/names.cpp": {"openssl/"},
     "statemachine/scripting/sandbox.hpp": {"lua5.1/"},
     "storage/db/crc32c.cpp": {"isa-l/"},
-    "storage/log/custom_log.cpp": {"kiwi/log_storage.hpp"},
-    "storage/log/rocksdb_log_storage.cpp": {"kiwi/log_storage.hpp"},
+    # A log store does its IO through RocksDB's Env, which the simulator replaces.
+    "include/kiwi/log_storage.hpp": {"rocksdb/status.h"},
     "statemachine/commands/geo/geohash.cpp": {"sleef.h"},
     "statemachine/commands/dump/payload.cpp": {"isa-l/"},
     "statemachine/commands/dump/rdb_io.cpp": {"liblzf/"},
