@@ -4,6 +4,7 @@ kiwi_library(actors
     clients/admission.cpp
     clients/client_requests.cpp
     clients/client_socket.cpp
+    clients/connection_acl.cpp
     clients/connection_exec.cpp
     clients/connection_group.cpp
     clients/connection_pubsub.cpp

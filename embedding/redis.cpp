@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "messages/codec.hpp"
+#include "statemachine/commands/acl/rules.hpp"
 #include "statemachine/commands/command_table.hpp"
+#include "statemachine/transaction/command_error.hpp"
 
 namespace kiwi {
 
@@ -33,6 +35,12 @@ tl::expected<Bytes, std::string> make(const Arguments& arguments, std::uint8_t d
     return tl::unexpected(wrong_arity_error(*spec));
   if (spec->place != CommandPlace::read && spec->place != CommandPlace::write)
     return tl::unexpected("'" + full_name(*spec) + "' is for a Redis port, not for the state machine");
+  try {
+    if (spec->container == "acl" && spec->name == "setuser")
+      request.command = prepare_setuser(request.command);
+  } catch (const CommandError& error) {
+    return tl::unexpected(error.text);
+  }
   return encode_request(request);
 }
 

@@ -31,13 +31,34 @@ struct SessionHeader {
   friend bool operator==(const SessionHeader&, const SessionHeader&) = default;
 };
 
+/// Whose permissions a request has (statemachine/commands/acl/access.hpp). Only a node sets it, never a
+/// client.
+struct Caller {
+  static constexpr const char* name = "Caller";
+  static constexpr std::uint64_t kNoUser = 0;  // unrestricted; inside EXEC: the caller of the EXEC
+  static constexpr std::uint64_t kDefaultUser = 1;
+  static constexpr std::uint64_t kNode =
+      ~std::uint64_t{1};  // inside EXEC: added by the node, and not checked
+  static constexpr std::uint64_t kNobody = ~std::uint64_t{0};  // a connection that is not authenticated
+  static constexpr std::uint64_t kConfirmed = 0;
+  static constexpr std::uint64_t kNoPassword = 1;
+
+  std::uint64_t user = kNoUser;  // an id
+  /// How the connection got in, until the state machine has accepted that once: kNoPassword, or the first
+  /// bytes of the password's hash.
+  std::uint64_t proof = kConfirmed;
+  auto fields() { return std::tie(user, proof); }
+  friend bool operator==(const Caller&, const Caller&) = default;
+};
+
 /// What a client wants replicated. Travels in an entry's payload (codec.hpp: encode_request).
 struct ClientRequest {
   static constexpr const char* name = "ClientRequest";
   RedisCommand command;
   std::uint8_t database = 0;   // below kDatabases; others than 0 need feature level 3
   SessionHeader session = {};  // needs feature level 3
-  auto fields() { return std::tie(command, database, session); }
+  Caller caller = {};          // in the log from feature level 3 on
+  auto fields() { return std::tie(command, database, session, caller); }
   friend bool operator==(const ClientRequest&, const ClientRequest&) = default;
 };
 

@@ -194,6 +194,28 @@ PeerMessage read_peer_message(Input& archive, std::size_t place) {
   }
 }
 
+constexpr std::size_t kCallerBytes = 1 + 2 * sizeof(std::uint64_t);
+constexpr Caller kDefaultCaller{Caller::kDefaultUser, Caller::kConfirmed};
+
+void write_caller(Writer& writer, const Caller& caller) {
+  if (caller == kDefaultCaller) {
+    writer.write_plain(kDefaultCallerVersion);
+  } else if (caller.user != Caller::kNoUser) {
+    writer.write_plain(kCallerVersion);
+    writer.write_plain(caller.user);
+    writer.write_plain(caller.proof);
+  }
+}
+
+Caller take_caller(Reader& reader) {
+  if (reader.take_plain<std::uint8_t>() == kDefaultCallerVersion)
+    return kDefaultCaller;
+  const Caller caller{reader.take_plain<std::uint64_t>(), reader.take_plain<std::uint64_t>()};
+  if (caller.user == Caller::kNoUser || caller == kDefaultCaller)
+    throw cereal::Exception("no such caller");
+  return caller;
+}
+
 }  // namespace kiwi::codec
 
 CEREAL_SETUP_ARCHIVE_TRAITS(kiwi::codec::Input, kiwi::codec::Output)
@@ -210,9 +232,16 @@ std::uint64_t encoded_request_bytes(const RedisCommand& command) {
   return bytes;
 }
 
-void encode_request_to(const RedisCommand& command, std::string& out, std::uint8_t database) {
-  out.reserve(out.size() + encoded_request_bytes(command) + sizeof database);
+std::size_t caller_bytes(std::string_view request) {
+  if (request.starts_with(kDefaultCallerVersion))
+    return 1;
+  return request.starts_with(kCallerVersion) ? std::min(kCallerBytes, request.size()) : 0;
+}
+
+void encode_request_to(const RedisCommand& command, std::string& out, std::uint8_t database, Caller caller) {
+  out.reserve(out.size() + kCallerBytes + encoded_request_bytes(command) + sizeof database);
   Writer writer(out);
+  write_caller(writer, caller);
   writer.write_plain(database == 0 ? kFormatVersion : kDatabaseRequestVersion);
   if (database != 0)
     writer.write_plain(database);
@@ -222,7 +251,7 @@ void encode_request_to(const RedisCommand& command, std::string& out, std::uint8
 
 Bytes encode_request(const ClientRequest& request) {
   std::string out;
-  encode_request_to(request.command, out, request.database);
+  encode_request_to(request.command, out, request.database, request.caller);
   Bytes encoded(std::move(out));
   return request.session.node ? with_session(request.session, encoded) : encoded;
 }
@@ -250,13 +279,15 @@ SessionHeader session_of(const Bytes& payload) {
 
 Decoded<ClientRequest> decode_request(const Bytes& payload) {
   return guarded([&] {
-    if (payload.size() > kMaxRequestBytes)
+    if (payload.size() - caller_bytes(payload.view()) > kMaxRequestBytes)
       throw cereal::Exception("request too large");
     Reader reader(payload);
     ClientRequest request;
     request.session = session_of(payload);
     if (request.session.node)
       reader.take_plain<std::array<char, kSessionHeaderBytes>>();
+    if (caller_bytes(payload.view().substr(request.session.node ? kSessionHeaderBytes : 0)) != 0)
+      request.caller = take_caller(reader);
     reader.expect_version(kDatabaseRequestVersion);
     if (reader.version() == kDatabaseRequestVersion) {
       request.database = reader.take_plain<std::uint8_t>();

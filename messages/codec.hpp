@@ -17,7 +17,8 @@
 //
 //   ClientRequest    [u8 1][fields], so: [u8 1][u32 count] and for each argument [u32 length][bytes]
 //                    for another database than 0: [u8 2][u8 database][u32 count] and the arguments
-//                    in a session: [u8 3][fields of the SessionHeader], then one of these two
+//                    before either, its caller: [u8 4] for the confirmed default user, else [u8 5][fields]
+//                    before all that, in a session: [u8 3][fields of the SessionHeader]
 //   ClientResponse   [u8 1][fields]
 //   Membership       [u8 1 or 2][fields][u64 checksum64 of all before]; so are Vote, SnapshotMeta,
 //   SnapshotManifest Entry            [u8 1][u8 kind][u64 term][u64 index][u64 stamp_ms][payload][u64
@@ -68,7 +69,8 @@ std::uint64_t checksum64(std::string_view bytes);
 // least one argument, at most kMaxArguments, at most kMaxRequestBytes in all; else decode fails.
 Bytes encode_request(const ClientRequest& request);
 /// Appends the encoded request of this command to `out`, for batches that share one buffer.
-void encode_request_to(const RedisCommand& command, std::string& out, std::uint8_t database = 0);
+void encode_request_to(const RedisCommand& command, std::string& out, std::uint8_t database = 0,
+                       Caller caller = {});
 /// The size that encode_request would give for database 0, without encoding.
 std::uint64_t encoded_request_bytes(const RedisCommand& command);
 Decoded<ClientRequest> decode_request(const Bytes& payload);
@@ -77,6 +79,9 @@ inline constexpr std::uint64_t kSessionHeaderBytes = 33;
 Bytes with_session(const SessionHeader& session, const Bytes& request);
 /// Looks at the header only. Its node is 0 if there is none.
 SessionHeader session_of(const Bytes& payload);
+/// How many bytes at the start of a request without a session name its caller. They do not count towards
+/// kMaxRequestBytes.
+std::size_t caller_bytes(std::string_view request);
 
 std::string encode_response(const ClientResponse& response);
 Decoded<ClientResponse> decode_response(const Bytes& bytes);

@@ -34,6 +34,8 @@ constexpr std::uint8_t kFeatureLevelVersion = 3;
 /// Of a request that names its database.
 constexpr std::uint8_t kDatabaseRequestVersion = 2;
 constexpr std::uint8_t kSessionRequestVersion = 3;
+constexpr std::uint8_t kDefaultCallerVersion = 4;
+constexpr std::uint8_t kCallerVersion = 5;
 constexpr std::size_t kLengthBytes = sizeof(std::uint32_t);
 constexpr std::size_t kChecksumBytes = sizeof(std::uint64_t);
 

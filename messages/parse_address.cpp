@@ -94,4 +94,9 @@ bool is_wildcard(const std::string& host) {
   return !host.empty() && host.find_first_not_of("0.:") == std::string::npos;
 }
 
+bool is_loopback(const std::string& host) {
+  return host == "localhost" || host == "::1" ||
+         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
+}
+
 }  // namespace kiwi

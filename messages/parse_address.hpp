@@ -22,5 +22,7 @@ std::string to_string(const HostPort& target);
 
 /// "0.0.0.0" or "::", in any spelling: good to listen on, but it names no host.
 bool is_wildcard(const std::string& host);
+/// "localhost", "::1" or an address in 127.0.0.0/8. Other names are not looked up.
+bool is_loopback(const std::string& host);
 
 }  // namespace kiwi

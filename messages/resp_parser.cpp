@@ -12,6 +12,9 @@ namespace kiwi {
 namespace {
 
 constexpr std::size_t kSmallestChunk = 512;
+// Enough for HELLO with a user, a password and a name.
+constexpr std::int64_t kUnauthenticatedArguments = 10;
+constexpr std::uint64_t kUnauthenticatedBytes = 8u << 10;
 
 constexpr const char* kBadArrayLength = "Protocol error: invalid multibulk length";
 constexpr const char* kBadBulkLength = "Protocol error: invalid bulk length";
@@ -95,12 +98,13 @@ void RespParser::consume(std::size_t bytes) {
 /// that the outcome does not depend on how much happens to be there.
 std::optional<std::string_view> RespParser::find_line(char end, const char* too_long) {
   const auto rest = unparsed();
-  const auto window = rest.substr(0, limits_.max_inline_bytes + 1);
+  const auto most = authenticated_ ? limits_.max_inline_bytes : kUnauthenticatedBytes;
+  const auto window = rest.substr(0, most + 1);
   const auto place = window.find(end, scanned_);
   if (place != std::string_view::npos)
     return window.substr(0, place);
   scanned_ = window.size();
-  if (window.size() > limits_.max_inline_bytes)
+  if (window.size() > most)
     fail(too_long);
   return std::nullopt;
 }
@@ -124,6 +128,8 @@ RespParser::Step RespParser::read_array_header() {
   const auto count = strict_number(line->substr(1));
   if (!count || *count > static_cast<std::int64_t>(limits_.max_arguments))
     return fail(kBadArrayLength);
+  if (!authenticated_ && *count > kUnauthenticatedArguments)
+    return fail("Protocol error: unauthenticated multibulk length");
   consume(line->size() + 2);
   if (*count <= 0) {
     collected_bytes_ = 0;
@@ -144,6 +150,9 @@ RespParser::Step RespParser::read_bulk_header() {
     return fail(std::string("Protocol error: expected '$', got '") +
                 (mark == '\r' || mark == '\n' ? ' ' : mark) + "'");
   const auto length = strict_number(line->substr(1));
+  if (!authenticated_ && length && *length > 0 &&
+      request_bytes_ + static_cast<std::uint64_t>(*length) > kUnauthenticatedBytes)
+    return fail("Protocol error: unauthenticated bulk length");
   if (!length || *length < 0 || *length > static_cast<std::int64_t>(limits_.max_bulk_bytes))
     return fail(kBadBulkLength);
   bulk_bytes_ = static_cast<std::uint64_t>(*length);

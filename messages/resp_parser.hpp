@@ -46,6 +46,8 @@ class RespParser {
   /// The next complete command, or nothing (more bytes needed, or error() is set). Empty inline lines and
   /// empty arrays ("*0") are skipped, as Redis does. The arguments are windows into a shared buffer.
   std::optional<RedisCommand> next();
+  /// While the client is not authenticated, a command may have a few KiB only.
+  void set_authenticated(bool authenticated) { authenticated_ = authenticated; }
   const std::optional<std::string>& error() const { return error_; }
   /// Bytes held that are not yet part of a taken command.
   std::size_t buffered_bytes() const { return filled_ - parsed_ + collected_bytes_; }
@@ -67,6 +69,7 @@ class RespParser {
   RedisCommand take_command();
 
   RespLimits limits_;
+  bool authenticated_ = true;
   std::optional<std::string> error_;
 
   // One buffer, filled from the front and never written twice, so that windows into its parsed part may be

@@ -12,6 +12,7 @@
 #include "messages/assert.hpp"
 #include "node/flag_values.hpp"
 #include "node/help_format.hpp"
+#include "node/password_flags.hpp"
 #include "node/settings.hpp"
 #include "node/text.hpp"
 #include "node/version.hpp"
@@ -195,6 +196,7 @@ void define(CLI::App& app, ProgramOptions& o, Raw& raw) {
   define_identity(app, o, raw);
   define_clients(app, o);
   define_discovery(app, o);
+  define_password_flags(app, o.passwords);
   define_raft(app, o);
   define_storage(app, o);
   define_log_retention(app, o);

@@ -145,7 +145,7 @@ tl::expected<Index, Refusal> Core::propose(EntryKind kind, Bytes payload) {
   };
   if (role_ != Role::leader || needs_snapshot())
     return refuse(Refusal::not_leader);
-  if (payload.size() > kMaxRequestBytes)
+  if (payload.size() - caller_bytes(payload.view()) > kMaxRequestBytes)
     return refuse(Refusal::too_large);
   // Its own ticks and markers go on: reads need them, and they are small.
   if (kind == EntryKind::command && !takes_commands_ && !KIWI_MUTANT(reserve_ignored))

@@ -1,5 +1,9 @@
 kiwi_library(server FAULT_VARIANT
   SOURCES
+    acl/acl.cpp
+    acl/acl_log.cpp
+    acl/acl_replies.cpp
+    acl/login.cpp
     blocking_command.cpp
     client_control.cpp
     client_registry.cpp
@@ -18,6 +22,7 @@ kiwi_library(server FAULT_VARIANT
     sentinel.cpp
     server_config.cpp
     session.cpp
+    session_acl.cpp
     session_client.cpp
     session_pubsub.cpp
     session_transaction.cpp

@@ -85,8 +85,8 @@ std::vector<std::size_t> BlockingCommand::unresolved_streams() const {
   return found;
 }
 
-Bytes BlockingCommand::encoded(RedisCommand command) const {
-  return encode_request({std::move(command), database_});
+Bytes BlockingCommand::encoded(RedisCommand command, Caller caller) const {
+  return encode_request({std::move(command), database_, {}, caller});
 }
 
 RedisCommand BlockingCommand::first_attempt() const {
@@ -96,8 +96,9 @@ RedisCommand BlockingCommand::first_attempt() const {
   std::vector<Bytes> requests{encoded(command_)};
   const auto word = Bytes::copy_of;
   for (const auto key : unresolved)
-    requests.push_back(encoded({{word("xrevrange"), command_.args[keys_at_ + key], word("+"), word("-"),
-                                 word("count"), word("1")}}));
+    requests.push_back(encoded(
+        {{word("xrevrange"), command_.args[keys_at_ + key], word("+"), word("-"), word("count"), word("1")}},
+        {Caller::kNode}));
   return exec_request({}, 0, requests);
 }
 
@@ -125,7 +126,7 @@ RedisCommand BlockingCommand::attempt_on(std::size_t key) const {
     narrowed.args.push_back(after[key]);
   else
     narrowed.args.insert(narrowed.args.end(), after.begin(), after.end());
-  const Bytes requests[] = {encoded({{Bytes::copy_of("type"), args[keys_at_ + key]}}),
+  const Bytes requests[] = {encoded({{Bytes::copy_of("type"), args[keys_at_ + key]}}, {Caller::kNode}),
                             encoded(std::move(narrowed))};
   return exec_request({}, 0, requests);
 }

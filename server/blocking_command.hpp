@@ -44,7 +44,7 @@ class BlockingCommand {
   bool read_pop_options(const CommandSpec& spec);
   /// The streams that XREAD is to read from `$` on, as positions among the keys.
   std::vector<std::size_t> unresolved_streams() const;
-  Bytes encoded(RedisCommand command) const;
+  Bytes encoded(RedisCommand command, Caller caller = {}) const;
 
   RedisCommand command_;
   std::uint8_t database_ = 0;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "server/acl/acl.hpp"
 #include "statemachine/commands/common/arguments.hpp"
 #include "statemachine/commands/common/text.hpp"
 #include "statemachine/commands/common/timeout.hpp"
@@ -17,16 +18,18 @@ struct KillFilter {
   std::optional<ClientType> type = {};
   std::optional<std::string_view> address = {};
   std::optional<std::string_view> local_address = {};
+  std::optional<std::string_view> user = {};
   bool skips_self = true;
 
   bool matches(const ClientInfo& client) const {
     return id.value_or(client.id) == client.id && type.value_or(type_of(client)) == type_of(client) &&
            address.value_or(client.address) == client.address &&
-           local_address.value_or(client.local_address) == client.local_address;
+           local_address.value_or(client.local_address) == client.local_address &&
+           user.value_or(client.user) == client.user;
   }
 };
 
-KillFilter to_kill_filter(const RedisCommand& command) {
+KillFilter to_kill_filter(const RedisCommand& command, const Acl& acl) {
   KillFilter filter;
   for (Arguments arguments(command, 2); !arguments.done();) {
     if (arguments.take("id", 1)) {
@@ -39,7 +42,8 @@ KillFilter to_kill_filter(const RedisCommand& command) {
     } else if (arguments.take("laddr", 1)) {
       filter.local_address = arguments.next();
     } else if (arguments.take("user", 1)) {
-      if (const auto user = arguments.next(); user != "default")
+      const auto user = filter.user.emplace(arguments.next());
+      if (acl.users()->find(user) == nullptr && !(acl.has_recovery_user() && user == kRecoveryUser))
         fail("ERR No such user '" + std::string(user) + "'");
     } else if (arguments.take("skipme", 1)) {
       filter.skips_self = arguments.take("yes");
@@ -68,11 +72,11 @@ ClientType type_of(const ClientInfo& client) {
   return client.subscribed() ? ClientType::pubsub : ClientType::normal;
 }
 
-KillClients parse_client_kill(const RedisCommand& command, const ClientRegistry& registry,
-                              std::uint64_t self) {
+KillClients parse_client_kill(const RedisCommand& command, const ClientRegistry& registry, std::uint64_t self,
+                              const Acl& acl) {
   const bool by_address_alone = command.args.size() == 3;
   const auto filter = by_address_alone ? KillFilter{.address = command.args[2].view(), .skips_self = false}
-                                       : to_kill_filter(command);
+                                       : to_kill_filter(command, acl);
   KillClients kill;
   for (const auto& [id, client] : registry.all()) {
     if (client->ended || !filter.matches(*client))

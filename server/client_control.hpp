@@ -12,6 +12,8 @@
 
 namespace kiwi {
 
+class Acl;
+
 /// Nodes speak with each other elsewhere, so no client is a master or a replica.
 enum class ClientType { normal, pubsub, none };
 ClientType to_client_type(std::string_view name);
@@ -22,8 +24,8 @@ struct KillClients {
   bool self = false;  // after its reply
   Reply reply;
 };
-KillClients parse_client_kill(const RedisCommand& command, const ClientRegistry& registry,
-                              std::uint64_t self);
+KillClients parse_client_kill(const RedisCommand& command, const ClientRegistry& registry, std::uint64_t self,
+                              const Acl& acl);
 
 struct UnblockClient {
   std::uint64_t client = 0;

@@ -91,7 +91,7 @@ std::string client_line(const ClientInfo& client, std::uint64_t now_ms) {
   if (!client.last_subcommand.empty())
     command += "|" + std::string(client.last_subcommand);
   add("cmd", command);
-  add("user", "default");
+  add("user", client.user);
   add_number("redir", -1);
   add_number("resp", static_cast<std::int64_t>(client.version));
   add("lib-name", client.library_name);

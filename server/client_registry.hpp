@@ -21,8 +21,9 @@ struct ClientInfo {
   std::string local_address;
   std::int64_t fd = -1;
   std::string name;
-  std::string library_name;     // CLIENT SETINFO lib-name
-  std::string library_version;  // CLIENT SETINFO lib-ver
+  std::string user = "default";  // also before AUTH
+  std::string library_name;      // CLIENT SETINFO lib-name
+  std::string library_version;   // CLIENT SETINFO lib-ver
   std::uint64_t connected_ms = 0;
   std::uint64_t last_command_ms = 0;
   std::string_view last_command = "NULL";  // of the command table: "get", "client"

@@ -36,6 +36,8 @@ std::vector<ConfigParameter> effective_parameters(const ConfigFacts& facts) {
   return {
       {"loglevel", facts.log_level, choice_of("debug verbose notice warning")},
       {kKeyspaceEventsParameter, ""},
+      {kPasswordParameter, ""},
+      limit("acllog-max-len", &ClientLimits::acl_log_entries, between(0, 10'000)),
       limit("client-query-buffer-limit", &ClientLimits::max_backlog_bytes, kBacklog),
       limit("maxclients", &ClientLimits::max_clients, between(1, 1'000'000)),
       limit("tcp-keepalive", &ClientLimits::tcp_keepalive_s, between(0, 32'767)),
@@ -62,12 +64,13 @@ std::vector<ConfigParameter> immutable_parameters(const ConfigFacts& facts) {
 std::vector<ConfigParameter> promising_parameters() {
   constexpr std::string_view kSyncs = "Kiwi syncs every write to its log before it replies";
   constexpr std::string_view kNoEviction = "Kiwi keeps its data on disk and never evicts keys; see --cache";
-  constexpr std::string_view kNoPasswords = "Kiwi has no authentication";
   constexpr std::string_view kNoLatencies = "Kiwi does not record the latency of single commands";
   constexpr auto kPolicies = choice_of(
       "volatile-lru volatile-lfu volatile-random volatile-ttl allkeys-lru allkeys-lfu allkeys-random "
       "noeviction");
   return {
+      {"acl-pubsub-default", "resetchannels", choice_of("allchannels resetchannels"),
+       "a new user has no channels on any node"},
       {"activedefrag", "no", kYesOrNo, "Kiwi does not defragment memory"},
       {"appendfsync", "always", choice_of("everysec always no"), kSyncs},
       {"appendonly", "yes", kYesOrNo, kSyncs},
@@ -77,8 +80,8 @@ std::vector<ConfigParameter> promising_parameters() {
       {"maxmemory", "0", kAnyMemory, kNoEviction},
       {"maxmemory-clients", "0", kAnyText, "Kiwi does not evict clients; see total-query-buffer-limit"},
       {"maxmemory-policy", "noeviction", kPolicies, kNoEviction},
-      {"protected-mode", "no", kYesOrNo, kNoPasswords},
-      {"requirepass", "", kAnyText, kNoPasswords},
+      {"protected-mode", "no", kYesOrNo,
+       "Kiwi accepts clients from every host; see --bind and --requirepass"},
       {"save", "", kAnyText, "Kiwi writes no RDB files; see kiwi-node backup"},
       {"slowlog-log-slower-than", "-1", between(-1, kAnyCount.most), kNoLatencies},
   };

@@ -25,6 +25,7 @@ struct ClientLimits {
   std::uint64_t idle_timeout_s = 0;
   /// For connections that are accepted from now on; see tune_client_socket.
   std::uint64_t tcp_keepalive_s = 300;
+  std::uint64_t acl_log_entries = 128;
 };
 
 /// What the node starts with.
@@ -42,8 +43,9 @@ struct ConfigFacts {
   std::function<std::uint64_t(std::uint64_t)> fit_clients = {};
 };
 
-/// The one parameter whose value is not the node's own, but replicated.
+/// The parameters whose values are not the node's own, but replicated.
 inline constexpr std::string_view kKeyspaceEventsParameter = "notify-keyspace-events";
+inline constexpr std::string_view kPasswordParameter = "requirepass";
 
 struct ConfigParameter {
   std::string_view name;  // lower case

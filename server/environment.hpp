@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/acl/acl.hpp"
 #include "server/server_config.hpp"
 
 namespace kiwi {
@@ -27,10 +28,11 @@ struct ServerEnvironment {
   bool forwards = false;                 // --follower-mode forward
   bool cluster_enabled = true;           // false: it presents itself as a standalone Redis
   std::string master_name = "mymaster";  // for SENTINEL
-  /// These two change. They are here so that they outlive a Redis port that is closed and opened again.
+  /// These three change. They are here so that they outlive a Redis port that is closed and opened again.
   std::shared_ptr<ServerConfig> config = std::make_shared<ServerConfig>();
   /// How many watchers this process has named. The ids of clients start again with each Redis port.
   std::shared_ptr<std::uint64_t> watchers = std::make_shared<std::uint64_t>();
+  std::shared_ptr<Acl> acl = std::make_shared<Acl>();
 };
 
 inline std::string_view redis_mode(const ServerEnvironment& environment) {

@@ -1,7 +1,7 @@
 #include "server/hello.hpp"
 
-#include <optional>
 #include <string>
+#include <utility>
 
 #include "messages/client.hpp"
 #include "server/client_registry.hpp"
@@ -9,53 +9,31 @@
 #include "server/node_status.hpp"
 #include "server/topology.hpp"
 #include "server/words.hpp"
-#include "statemachine/commands/common/text.hpp"
+#include "statemachine/commands/common/arguments.hpp"
 
 namespace kiwi {
 
-namespace {
-
-Reply wrong_password() {
-  return Reply::error("WRONGPASS invalid username-password pair or user is disabled.");
-}
-
-/// The only user there is; any password is right for it, as in a Redis without one.
-bool is_default_user(std::string_view user) { return user == "default"; }
-
-}  // namespace
-
-Reply read_hello(const RedisCommand& command, ClientInfo& client) {
-  const auto& args = command.args;
-  if (args.size() == 1)
-    return Reply::nil();
-  const auto number = parse_integer(args[1].view());
-  if (!number)
-    return Reply::error("ERR Protocol version is not an integer or out of range");
-  if (*number != 2 && *number != 3)
-    return Reply::error("NOPROTO unsupported protocol version");
-
-  std::optional<std::string_view> user;
-  std::optional<std::string_view> name;
-  for (std::size_t i = 2; i < args.size(); ++i) {
-    const auto option = args[i].view();
-    const auto left = args.size() - 1 - i;
-    if (is_word(option, "auth") && left >= 2) {
-      user = args[i + 1].view();
-      i += 2;
-    } else if (is_word(option, "setname") && left >= 1) {
-      name = args[++i].view();
-      if (auto problem = name_error(*name, "Client names"); !problem.empty())
-        return Reply::error(std::move(problem));
+HelloOptions parse_hello(const RedisCommand& command) {
+  HelloOptions options;
+  Arguments args(command, 1);
+  if (args.done())
+    return options;
+  const auto number = to_integer(args.next(), "ERR Protocol version is not an integer or out of range");
+  if (number != 2 && number != 3)
+    fail("NOPROTO unsupported protocol version");
+  options.version = number == 3 ? RespVersion::resp3 : RespVersion::resp2;
+  while (!args.done()) {
+    if (args.take("auth", 2)) {
+      options.user = args.next();
+      options.password = args.next();
+    } else if (args.take("setname", 1)) {
+      if (auto problem = name_error(options.name.emplace(args.next()), "Client names"); !problem.empty())
+        fail(std::move(problem));
     } else {
-      return Reply::error("ERR Syntax error in HELLO option '" + std::string(option) + "'");
+      fail("ERR Syntax error in HELLO option '" + std::string(args.next()) + "'");
     }
   }
-  if (user && !is_default_user(*user))
-    return wrong_password();
-  if (name)
-    client.name = *name;
-  client.version = *number == 3 ? RespVersion::resp3 : RespVersion::resp2;
-  return Reply::nil();
+  return options;
 }
 
 Reply hello_reply(const ClientInfo& client, RespVersion version, const NodeStatus& status,
@@ -67,17 +45,6 @@ Reply hello_reply(const ClientInfo& client, RespVersion version, const NodeStatu
                      Reply::of(static_cast<std::int64_t>(client.id)), text("mode"),
                      text(redis_mode(environment)), text("role"), text(role), text("modules"),
                      Reply::array({})});
-}
-
-Reply authenticate(const RedisCommand& command) {
-  const auto& args = command.args;
-  if (args.size() > 3)
-    return Reply::error("ERR syntax error");
-  if (args.size() == 2)
-    return Reply::error(
-        "ERR AUTH <password> called without any password configured for the default user. Are you sure your "
-        "configuration is correct?");
-  return is_default_user(args[1].view()) ? Reply::ok() : wrong_password();
 }
 
 }  // namespace kiwi

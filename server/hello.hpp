@@ -1,5 +1,8 @@
 #pragma once
 
+#include <optional>
+#include <string_view>
+
 #include "messages/reply.hpp"
 #include "messages/resp_writer.hpp"
 
@@ -10,14 +13,17 @@ struct NodeStatus;
 struct RedisCommand;
 struct ServerEnvironment;
 
-/// Reads HELLO [2|3 [AUTH user password] [SETNAME name]] and changes `client` accordingly, or not at all.
-/// The error, or nil when the greeting may be answered with hello_reply.
-Reply read_hello(const RedisCommand& command, ClientInfo& client);
+/// HELLO [2|3 [AUTH user password] [SETNAME name]]. The views are of the command's arguments.
+struct HelloOptions {
+  std::optional<RespVersion> version = {};
+  std::optional<std::string_view> user = {};
+  std::string_view password = {};
+  std::optional<std::string_view> name = {};
+};
+/// Throws CommandError.
+HelloOptions parse_hello(const RedisCommand& command);
 
 Reply hello_reply(const ClientInfo& client, RespVersion version, const NodeStatus& status,
                   const ServerEnvironment& environment);
-
-/// The answer to a password when none can be set: Redis' own for its unprotected default user.
-Reply authenticate(const RedisCommand& command);
 
 }  // namespace kiwi

@@ -24,7 +24,8 @@ Reply set_failed(std::string_view name, const std::string& reason) {
 
 ServerConfig::ServerConfig(ConfigFacts facts) : facts_(std::move(facts)), table_(config_table(facts_)) {}
 
-Reply ServerConfig::get(const RedisCommand& command, std::string_view keyspace_events) const {
+Reply ServerConfig::get(const RedisCommand& command, std::string_view keyspace_events,
+                        bool has_password) const {
   // By lower-case name: a parameter shows up once, however many patterns it matches. A parameter that is
   // asked for by its name is answered under the name as the client wrote it.
   std::map<std::string_view, std::pair<std::string_view, std::string_view>> found;
@@ -38,6 +39,8 @@ Reply ServerConfig::get(const RedisCommand& command, std::string_view keyspace_e
           found.try_emplace(name, is_pattern ? name : asked,
                             name == kKeyspaceEventsParameter ? keyspace_events : parameter.value);
   }
+  if (has_password)
+    found.erase(kPasswordParameter);
   std::vector<Reply> pairs;
   for (const auto& [key, shown] : found) {
     pairs.push_back(Reply::bulk(std::string(shown.first)));
@@ -67,6 +70,13 @@ std::optional<std::string> ServerConfig::keyspace_events_in(const RedisCommand& 
   return std::nullopt;
 }
 
+std::optional<std::string_view> ServerConfig::password_in(const RedisCommand& command) {
+  for (const auto& change : changes_of(command).value_or(std::vector<Change>()))
+    if (change.name == kPasswordParameter)
+      return change.text;
+  return std::nullopt;
+}
+
 tl::expected<std::vector<ServerConfig::Change>, Reply> ServerConfig::changes_of(const RedisCommand& command) {
   const auto& args = command.args;
   if (args.size() % 2 != 0)
@@ -83,6 +93,11 @@ tl::expected<std::vector<ServerConfig::Change>, Reply> ServerConfig::changes_of(
       return tl::unexpected(set_failed(name, "duplicate parameter"));
     changes.push_back({parameter, lower(name), args[i + 1].view()});
   }
+  const auto sets = [&](std::string_view name) {
+    return std::ranges::count(changes, name, &Change::name) != 0;
+  };
+  if (sets(kPasswordParameter) && sets(kKeyspaceEventsParameter))  // each is a log entry of its own
+    return tl::unexpected(set_failed(kPasswordParameter, "set notify-keyspace-events by another command"));
   for (auto& change : changes) {
     auto value = check(*change.parameter, change.text);
     if (!value)
@@ -101,6 +116,8 @@ ConfigParameter* ServerConfig::find(std::string_view name) {
 
 tl::expected<std::string, std::string> ServerConfig::check(const ConfigParameter& parameter,
                                                            std::string_view text) const {
+  if (parameter.name == kPasswordParameter)
+    return std::string();  // it is not kept here
   if (parameter.name == kKeyspaceEventsParameter) {
     if (const auto setting = parse_keyspace_events(text))
       return keyspace_events_text(*setting);

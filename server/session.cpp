@@ -15,6 +15,7 @@
 #include "server/node_status.hpp"
 #include "server/raft_commands.hpp"
 #include "server/sentinel.hpp"
+#include "statemachine/commands/acl/passwords.hpp"
 #include "statemachine/commands/common/arguments.hpp"
 #include "statemachine/commands/common/text.hpp"
 #include "statemachine/commands/common/timeout.hpp"
@@ -40,8 +41,10 @@ bool is_http(std::string_view name) { return is_word(name, "post") || is_word(na
 Session::Session(std::shared_ptr<ClientRegistry> registry,
                  std::shared_ptr<const ServerEnvironment> environment, ConnectionFacts facts,
                  std::uint64_t now_ms)
-    : registry_(std::move(registry)), environment_(std::move(environment)) {
-  KIWI_ASSERT(registry_ != nullptr && environment_ != nullptr, "a session knows its server");
+    : registry_(std::move(registry)),
+      environment_(std::move(environment)),
+      login_(*environment_->acl, info_.user) {
+  KIWI_ASSERT(registry_ != nullptr, "a session knows its server");
   info_.address = std::move(facts.address);
   info_.local_address = std::move(facts.local_address);
   info_.fd = facts.fd;
@@ -77,18 +80,33 @@ Step Session::handle(const RedisCommand& command, std::uint64_t now_ms) {
   const bool is_subcommand = !spec->container.empty();
   info_.last_command = is_subcommand ? spec->container : spec->name;
   info_.last_subcommand = is_subcommand ? spec->name : std::string_view();
-  if (only_listens() && !is_for_subscribers(*spec))
+  users_are_current_ = false;
+  return admit(*spec, command, now_ms);
+}
+
+Step Session::admit(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms) {
+  login_.follow_users();
+  if (!login_.unrestricted())
+    if (auto refused = check_access(spec, command, false, now_ms))
+      return std::move(*refused);
+  if (only_listens() && !is_for_subscribers(spec))
     return reject(
-        spec,
-        "ERR Can't execute '" + full_name(*spec) +
+        &spec,
+        "ERR Can't execute '" + full_name(spec) +
             "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
-  if (is_queued(*spec))
-    return enqueue(*spec, command);
-  return run(*spec, command, now_ms);
+  if (spec.container == "acl" && is_for_machine(spec))
+    return change_users(spec, command);
+  if (is_queued(spec))
+    return enqueue(spec, command);
+  return run(spec, command, now_ms);
 }
 
 Step Session::run_queued(const RedisCommand& command, std::uint64_t now_ms) {
-  return run(*find_command(command), command, now_ms);
+  const auto& spec = *find_command(command);
+  users_are_current_ = true;
+  login_.follow_users();
+  auto refused = login_.unrestricted() ? std::nullopt : check_access(spec, command, true, now_ms);
+  return refused ? std::move(*refused) : run(spec, command, now_ms);
 }
 
 bool Session::may_write(const RedisCommand& command) const {
@@ -133,6 +151,8 @@ Step Session::on_connection(const CommandSpec& spec, const RedisCommand& command
     return on_transaction(spec, command);
   if (spec.group == "pubsub")
     return on_pubsub(spec, command);
+  if (name == "acl")
+    return on_acl(spec, command, now_ms);
   if (name == "client")
     return on_client(spec, command, now_ms);
   if (name == "shutdown")
@@ -150,9 +170,9 @@ Step Session::on_connection(const CommandSpec& spec, const RedisCommand& command
     return reply_now(Reply::ok());
   }
   if (name == "auth")
-    return reply_now(authenticate(command));
+    return auth(command, now_ms);
   if (name == "hello")
-    return hello(command);
+    return hello(command, now_ms);
   if (name == "readonly" || name == "readwrite") {
     info_.readonly = name == "readonly";
     return reply_now(Reply::ok());
@@ -179,10 +199,12 @@ Step Session::config(const CommandSpec& spec, const RedisCommand& command) {
   if (spec.name == "get") {
     if (ServerConfig::asks_for_keyspace_events(command))
       return NeedStatus{.with_stats = true, .holds = true};
-    return reply_now(settings.get(command));
+    return reply_now(settings.get(command, {}, !environment_->acl->is_open()));
   }
   if (const auto classes = settings.keyspace_events_in(command))
     return ReplicateConfig{keyspace_events_request(*classes)};
+  if (const auto password = settings.password_in(command))
+    return ReplicateConfig{default_password_request(password->empty() ? "" : hash_new_password(*password))};
   return reply_now(settings.set(command));
 }
 
@@ -216,10 +238,19 @@ Step Session::on_node(const CommandSpec& spec, const RedisCommand& command) {
   return NeedStatus{};
 }
 
-Step Session::hello(const RedisCommand& command) {
-  auto problem = read_hello(command, info_);
-  if (problem.is_error())
-    return reply_now(std::move(problem));
+Step Session::hello(const RedisCommand& command, std::uint64_t now_ms) {
+  const auto options = parse_hello(command);
+  if (options.user)
+    if (auto failed = log_in(command, *options.user, options.password, now_ms))
+      return std::move(*failed);
+  if (!authenticated())
+    fail(
+        "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> "
+        "<pass> option can be used to authenticate the client and select the RESP protocol version at the "
+        "same time");
+  if (options.name)
+    info_.name = *options.name;
+  info_.version = options.version.value_or(info_.version);
   return NeedStatus{};
 }
 
@@ -238,7 +269,7 @@ Reply Session::answer(const RedisCommand& command, RespVersion version, const No
   if (spec->name == "wait")
     return wait_reply(status);
   if (spec->container == "config" && spec->name == "get")
-    return environment_->config->get(command, status.state.keyspace_events);
+    return environment_->config->get(command, status.state.keyspace_events, !environment_->acl->is_open());
   if (spec->name == "raft.nodes")
     return raft_nodes_reply(status);
   if (spec->container == "raft.snapshot")
@@ -278,6 +309,7 @@ ReplyNow Session::reset() {
   if (std::exchange(replies_off_, false))
     silent_ = false;
   unsubscribe_from_all();
+  login_.reset();
   return discard(Reply::simple("RESET"));
 }
 

@@ -34,6 +34,7 @@
 #include "messages/client_calls.hpp"
 #include "messages/ids.hpp"
 #include "messages/resp_writer.hpp"
+#include "server/acl/login.hpp"
 #include "server/admin_call.hpp"
 #include "server/blocking_command.hpp"
 #include "server/client_control.hpp"
@@ -63,13 +64,14 @@ struct SubmitCommand {
 struct SubmitRequest {
   RedisCommand request;
   SubmitCommand route;
+  bool holds = false;  // nothing further is handled until it has its reply
 };
 /// The same; the reply is the number of this node's receivers.
 struct Publish {
   Publication publication;
   SubmitCommand route;
 };
-/// CONFIG SET with the replicated parameter: the request goes first, then Session::set_config().
+/// CONFIG SET with a replicated parameter: the request goes first, then Session::set_config().
 struct ReplicateConfig {
   RedisCommand request;
 };
@@ -89,6 +91,8 @@ struct Subscribe {
   TopicKind kind = TopicKind::channel;
   std::vector<Bytes> names;
 };
+/// A read barrier, then Session::resume() gives the step. Nothing further is handled until then.
+struct AwaitUsers {};
 /// Pushes in the place of a reply; CLIENT REPLY does not silence them.
 struct Confirm {
   std::vector<Reply> pushes;
@@ -111,10 +115,10 @@ struct AskAdmin {
 };
 /// A web page can make a browser send lines of its choice to this port, after a POST line and a Host header.
 struct HttpRequest {};
-using Step =
-    std::variant<ReplyNow, SubmitCommand, NeedStatus, InitCluster, PutDigestMarker, GetDigest, MakeSnapshot,
-                 AskAdmin, HttpRequest, SubmitRequest, Publish, ReplicateConfig, ExecTransaction, Block,
-                 Subscribe, Confirm, KillClients, UnblockClient, PauseClients, UnpauseClients, ShutDown>;
+using Step = std::variant<ReplyNow, SubmitCommand, NeedStatus, InitCluster, PutDigestMarker, GetDigest,
+                          MakeSnapshot, AskAdmin, HttpRequest, SubmitRequest, Publish, ReplicateConfig,
+                          ExecTransaction, Block, Subscribe, Confirm, KillClients, UnblockClient,
+                          PauseClients, UnpauseClients, ShutDown, AwaitUsers>;
 
 struct ConnectionFacts {
   std::string address;        // "127.0.0.1:50000"
@@ -135,6 +139,8 @@ class Session {
   /// SETNAME) take effect at once, so for all commands behind this one.
   Step handle(const RedisCommand& command, std::uint64_t now_ms);
 
+  /// After AwaitUsers, with the same command.
+  Step resume(const RedisCommand& command, std::uint64_t now_ms);
   /// For a LocalCommand of a transaction that has run.
   Step run_queued(const RedisCommand& command, std::uint64_t now_ms);
   /// For CLIENT PAUSE WRITE.
@@ -144,6 +150,13 @@ class Session {
   Reply set_config(const RedisCommand& command) { return environment_->config->set(command); }
   /// The connection is over. Gives the watcher that the replicas are to forget, if there is one.
   std::string end();
+
+  Login& login() { return login_; }
+  bool authenticated() const { return login_.user() != nullptr; }
+  /// After the users have changed. False: its user is gone, or may not hear what the connection listens to.
+  bool may_stay();
+  /// Into ACL LOG.
+  void log_denial(const Denial& denial, std::string_view user, std::uint64_t now_ms);
 
   /// The reply to a command for which handle() said NeedStatus. `version` is what version() was right after
   /// that handle(). `status` has the storage's figures if they were asked for.
@@ -163,6 +176,8 @@ class Session {
   ClientInfo& info() { return info_; }
 
  private:
+  /// Rejects, queues or runs a command whose arity fits.
+  Step admit(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms);
   Step run(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms);
   Step on_machine(const CommandSpec& spec, const RedisCommand& command) const;
   CommandMode read_mode() const { return info_.readonly ? CommandMode::stale_read : CommandMode::read; }
@@ -171,11 +186,24 @@ class Session {
   Step on_connection(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms);
   Step on_node(const CommandSpec& spec, const RedisCommand& command);
   NodeStatus with_announced_addresses(NodeStatus status) const;
-  Step hello(const RedisCommand& command);
+  Step hello(const RedisCommand& command, std::uint64_t now_ms);
   Reply ping(const CommandSpec& spec, const RedisCommand& command) const;
   Step config(const CommandSpec& spec, const RedisCommand& command);
   ReplyNow reset();
   ReplyNow reply_now(Reply reply);
+
+  // --- session_acl.cpp
+  /// Nothing: the command may go on. `queued`: it comes from a transaction that has run.
+  std::optional<Step> check_access(const CommandSpec& spec, const RedisCommand& command, bool queued,
+                                   std::uint64_t now_ms);
+  /// The error, if the users have changed during the read barrier.
+  std::optional<Reply> check_subscribe(const Subscribe& wanted);
+  Step auth(const RedisCommand& command, std::uint64_t now_ms);
+  /// Nothing: it has succeeded.
+  std::optional<Step> log_in(const RedisCommand& command, std::string_view user, std::string_view password,
+                             std::uint64_t now_ms);
+  Step on_acl(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms);
+  Step change_users(const CommandSpec& spec, const RedisCommand& command);
 
   // --- session_client.cpp
   Step on_client(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms);
@@ -191,7 +219,7 @@ class Session {
   ReplyNow discard(Reply reply);
   bool is_queued(const CommandSpec& spec) const;
   ReplyNow enqueue(const CommandSpec& spec, const RedisCommand& command);
-  /// For a command that is not even tried, which fails a transaction. `error` begins with ERR.
+  /// For a command that is not even tried, which fails a transaction.
   ReplyNow reject(const CommandSpec* spec, const std::string& error);
   void show_transaction();
 
@@ -205,6 +233,9 @@ class Session {
   std::shared_ptr<ClientRegistry> registry_;
   std::shared_ptr<const ServerEnvironment> environment_;
   ClientInfo info_;
+  Login login_;
+  Users::Pointer subscriptions_checked_for_;
+  bool users_are_current_ = false;         // as far as a read barrier for this command could make them
   std::optional<TransactionQueue> queue_;  // since MULTI
   Watcher watcher_;
   bool replies_off_ = false;

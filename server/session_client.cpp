@@ -29,7 +29,7 @@ Reply set_info(const RedisCommand& command, ClientInfo& info) {
 
 Step Session::on_client(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms) {
   if (spec.name == "kill")
-    return parse_client_kill(command, *registry_, info_.id);
+    return parse_client_kill(command, *registry_, info_.id, *environment_->acl);
   if (spec.name == "unblock")
     return parse_client_unblock(command);
   if (spec.name == "pause")

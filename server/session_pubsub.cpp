@@ -69,6 +69,8 @@ Step Session::on_pubsub(const CommandSpec& spec, const RedisCommand& command) {
 }
 
 tl::expected<Confirm, Reply> Session::subscribe(const Subscribe& wanted, Index after) {
+  if (auto error = check_subscribe(wanted))
+    return tl::unexpected(std::move(*error));
   auto& all = registry_->subscriptions();
   if (!all.has_space_for(wanted.names))
     return tl::unexpected(Reply::error("ERR the subscriptions of this node would take more than " +

@@ -77,7 +77,7 @@ ReplyNow Session::enqueue(const CommandSpec& spec, const RedisCommand& command) 
 ReplyNow Session::reject(const CommandSpec* spec, const std::string& error) {
   if (spec != nullptr && spec->name == "exec")
     return discard(Reply::error("EXECABORT Transaction discarded because of: " +
-                                error.substr(std::string_view("ERR ").size())));
+                                error.substr(error.starts_with("ERR ") ? 4 : 0)));
   if (queue_) {
     queue_->fail();
     show_transaction();

@@ -14,6 +14,7 @@ kiwi_library(statemachine
     engine/write_back.cpp
     redis/digest.cpp
     redis/redis_machine_open.cpp
+    redis/users_copy.cpp
     transaction/key_event.cpp
     transaction/page.cpp
     transaction/transaction_effects.cpp
@@ -56,6 +57,13 @@ kiwi_library(statemachine
     commands/common/scan_options.cpp
     commands/common/text.cpp
     commands/common/timeout.cpp
+    commands/acl/access.cpp
+    commands/acl/acl_commands.cpp
+    commands/acl/passwords.cpp
+    commands/acl/permissions.cpp
+    commands/acl/rules.cpp
+    commands/acl/user.cpp
+    commands/acl/users.cpp
     commands/strings/lcs.cpp
     commands/strings/strings_number.cpp
     commands/strings/strings_read.cpp

@@ -1,12 +1,15 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 #include "messages/bytes.hpp"
 #include "messages/reply.hpp"
 
 namespace kiwi {
+
+class UsersCopy;
 
 /// What a state machine asks of the leader that writes its log. The same on every member.
 struct MachineTraits {
@@ -23,6 +26,8 @@ struct MachineTraits {
   /// Its payloads are ClientRequests, and it executes those with a SessionHeader at most once: writes may be
   /// forwarded.
   bool has_sessions = false;
+  /// The users that a Redis port must follow (redis/users_copy.hpp). Null: it has none.
+  std::shared_ptr<UsersCopy> users = {};
 };
 
 }  // namespace kiwi

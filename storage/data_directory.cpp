@@ -19,7 +19,8 @@ namespace kiwi::storage {
 namespace {
 
 // What a node keeps in its directory; see docs/formats.md.
-constexpr std::array<std::string_view, 5> kOwnNames = {"LOCK", "data", "data.old", "log", "snapshots"};
+constexpr std::array<std::string_view, 7> kOwnNames = {"LOCK",      "data",  "data.old", "log",
+                                                       "snapshots", "users", "users.tmp"};
 
 bool is_own(std::string_view name) {
   return name == "." || name == ".." || name == kLostAndFound || name.starts_with(kDamagedDataPrefix) ||

@@ -15,6 +15,9 @@ constexpr std::uint64_t kReplyBudgetBytes = 32ull << 20;
 constexpr std::size_t kHandOver = 128 << 10;
 // More input counts as this much in the order of turns: a large value must get its turn in time, too.
 constexpr std::uint64_t kLongInputBytes = 16 << 10;
+// Replies that a client may leave here before it is authenticated.
+constexpr std::size_t kUnauthenticatedReplies = 4;
+constexpr std::uint64_t kUnauthenticatedReplyBytes = 1 << 10;
 }  // namespace
 
 std::uint64_t ClientConnection::admission_weight(const RedisCommand& command) {
@@ -95,6 +98,8 @@ void ClientConnection::pump() {
     // commands that wait in the parser.
     waiting = waiting && !full();
   }
+  if (review_due_)
+    review_login();
   pumping_ = false;
   if (full()) {
     if (replies_wait())
@@ -112,6 +117,7 @@ void ClientConnection::pump() {
 void ClientConnection::take_commands() {
   auto terms = turn_;
   while (!full()) {
+    parser_.set_authenticated(authenticated());
     auto command = next_ ? std::exchange(next_, std::nullopt) : parser_.next();
     if (!command)
       return;
@@ -216,7 +222,9 @@ bool ClientConnection::has_enough_in_flight() const {
 
 bool ClientConnection::full() const {
   return closing_ || waits_for_turn() || held_by_ != kNoSlot || session_.info().paused ||
-         has_enough_in_flight() || unsent() >= shared_->options.max_unsent_bytes;
+         has_enough_in_flight() || unsent() >= shared_->options.max_unsent_bytes ||
+         (!authenticated() &&
+          (slots_.size() >= kUnauthenticatedReplies || unsent() >= kUnauthenticatedReplyBytes));
 }
 
 void ClientConnection::note_reply_size(std::uint64_t bytes) {
@@ -246,14 +254,19 @@ bool ClientConnection::send(std::uint64_t slot, const RedisCommand& request, con
   }
   if (terms == Terms::charged)
     charge(own, request);
-  shared_->requests.add(id(), slot, route.mode, request, route.fast, info().database, route.any_node);
+  const auto& login = session_.login();
+  own.provisional_login = route.mode == CommandMode::stale_read ? 0 : login.provisional();
+  shared_->requests.add(id(), slot, route.mode, request, route.fast, info().database, route.any_node,
+                        login.caller());
   requests_made_ = true;
   return true;
 }
 
 void ClientConnection::answered(Answer& answer) {
-  if (find_slot(answer.slot) == nullptr)
+  const auto* slot = find_slot(answer.slot);
+  if (slot == nullptr)
     return;
+  note_access(*slot, answer);
   if (blocked_ != nullptr && blocked_->slot == answer.slot)
     attempt_answered(answer);
   else if (const auto sequel = sequels_.extract(answer.slot))

@@ -131,13 +131,18 @@ class ClientConnection {
   /// False: it has too much output already.
   bool deliver(const Reply& message);
   void counted(const Deliveries::Count& count);
+  /// The users have changed: it closes if it may not stay.
+  void review_login();
   void resume() { info().paused = false; }
 
   std::uint64_t id() const { return session_.id(); }
   ClientInfo& info() { return session_.info(); }
   bool full() const;
   /// Full of replies that the client has not taken.
-  bool replies_wait() const { return !closing_ && unsent() >= shared_->options.max_unsent_bytes; }
+  bool replies_wait() const {
+    return !closing_ && authenticated() && unsent() >= shared_->options.max_unsent_bytes;
+  }
+  bool authenticated() const { return session_.authenticated(); }
   bool waits_for_node() const {
     return !slots_.empty() || waits_for_turn() || session_.info().paused || session_.info().subscribed();
   }
@@ -155,7 +160,8 @@ class ClientConnection {
     bool silent = false;  // its reply is not written
     RespVersion version = RespVersion::resp2;
     std::uint16_t key_slot = 0;
-    std::uint64_t weight = 0;  // what Admission was charged
+    std::uint32_t provisional_login = 0;  // that its answer may confirm: Login::provisional()
+    std::uint64_t weight = 0;             // what Admission was charged
     Reply reply;
   };
 
@@ -223,6 +229,12 @@ class ClientConnection {
   void make_snapshot(std::uint64_t slot);
   void init_cluster(std::uint64_t slot);
 
+  // --- connection_acl.cpp
+  void await_users(std::uint64_t slot, const RedisCommand& command, Terms terms);
+  void resume_command(std::uint64_t slot, const RedisCommand& command, Terms terms);
+  /// Takes from an answer what it says about the user, and leaves the reply.
+  void note_access(const Slot& slot, Answer& answer);
+
   // --- connection_exec.cpp
   void exec(std::uint64_t slot, ExecTransaction step, Terms terms);
   /// `replies`: those of the state machine, from the entry at `index`.
@@ -286,6 +298,7 @@ class ClientConnection {
   Admission::Ticket ticket_ = 0;               // while it waits for its turn
   std::optional<Terms> turn_;                  // within take_turn()
   bool requests_made_ = false;                 // since the last submit()
+  bool review_due_ = false;                    // review_login() waits for answers
   bool pumping_ = false;
   bool input_over_ = false;
   bool closing_ = false;

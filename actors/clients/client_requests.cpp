@@ -23,11 +23,12 @@ Bytes take_bytes(std::string& gathered) {
 }  // namespace
 
 void ClientRequests::add(std::uint64_t client, std::uint64_t slot, CommandMode mode,
-                         const RedisCommand& command, bool fast, std::uint8_t database, bool any_node) {
+                         const RedisCommand& command, bool fast, std::uint8_t database, bool any_node,
+                         Caller caller) {
   auto& bytes = mode == CommandMode::write ? writes_ : reads_;
   const auto begin = bytes.size();
   try {
-    encode_request_to(command, bytes, database);
+    encode_request_to(command, bytes, database, caller);
     parts_.push_back({begin, bytes.size() - begin});
     commands_.push_back(ClientCommand{client, slot, mode, {}, fast, any_node});
     if (parts_.back().size > kLong) {

@@ -21,7 +21,7 @@ class ClientRequests {
   /// Behind all that was added before. When it throws, nothing was added. `fast` and `any_node`: see
   /// ClientCommand.
   void add(std::uint64_t client, std::uint64_t slot, CommandMode mode, const RedisCommand& command,
-           bool fast = false, std::uint8_t database = 0, bool any_node = false);
+           bool fast = false, std::uint8_t database = 0, bool any_node = false, Caller caller = {});
   bool empty() const { return commands_.empty(); }
   /// All of it, in the order it came.
   std::vector<ClientCommand> take();

@@ -56,6 +56,8 @@ std::uint32_t ClientSocket::wanted_events() const {
 
 void ClientSocket::ready(std::uint32_t events, std::span<char> buffer) {
   KIWI_ASSERT(!buffer.empty(), "to read nothing looks like the end");
+  if (!connection_.authenticated())
+    buffer = buffer.first(std::min(buffer.size(), kLeastBytes));
   const bool broken = (events & (EPOLLERR | EPOLLHUP)) != 0;
   const bool readable = (events & EPOLLIN) != 0 && !input_over_;
   if (!broken && (events & EPOLLOUT) != 0 && !unsent_.empty())

@@ -36,10 +36,19 @@ void ConnectionGroup::change(std::uint64_t client, Do&& what) {
 }
 
 void ConnectionGroup::answered(Answers& answers, std::uint64_t now_ms) {
+  review_logins();
   take_effects(answers.effects);
   for (auto& answer : answers.answers)
     change(answer.client, [&](ClientConnection& c) { c.answered(answer); });
   settle(now_ms);
+}
+
+void ConnectionGroup::review_logins() {
+  const auto changes = shared_.options.environment->acl->changes();
+  if (std::exchange(seen_user_changes_, changes) == changes)
+    return;
+  for (const auto& [client, unused] : shared_.registry->all())
+    change(client, [](ClientConnection& c) { c.review_login(); });
 }
 
 void ConnectionGroup::take_effects(ApplyEffects& effects) {
@@ -55,6 +64,7 @@ void ConnectionGroup::take_effects(ApplyEffects& effects) {
 }
 
 void ConnectionGroup::settle(std::uint64_t now_ms) {
+  review_logins();
   if (!deliveries_.empty())
     deliver();
   for (start_what_is_due(now_ms); !to_pump_.empty(); start_what_is_due(now_ms)) {

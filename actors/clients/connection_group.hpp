@@ -65,6 +65,8 @@ class ConnectionGroup {
   /// The same, and it is pumped before settle() ends.
   template <class Do>
   void change(std::uint64_t client, Do&& what);
+  /// Closes the connections that a change of the users has ruled out.
+  void review_logins();
   void take_effects(ApplyEffects& effects);
   void deliver();
   void drop_subscriber(std::uint64_t client, const char* reason);
@@ -80,6 +82,7 @@ class ConnectionGroup {
   Deliveries deliveries_;
   std::set<std::uint64_t> subscribers_;
   std::set<std::uint64_t> paused_;
+  std::uint64_t seen_user_changes_ = 0;
   std::uint64_t pause_until_ms_ = 0;
   bool pause_writes_only_ = false;
   std::vector<std::uint64_t> timers_;  // when those that are set will fire, latest first

@@ -17,8 +17,8 @@ constexpr std::uint64_t kSmallSubscriberOutputBytes = 128u << 10;
 }  // namespace
 
 void ClientConnection::subscribe(std::uint64_t slot, Subscribe step, Terms terms) {
-  // An empty transaction is the read barrier: a node that is still catching up would deliver old messages.
-  if (!send(slot, exec_request({}, 0, {}), {.mode = CommandMode::read, .any_node = true}, terms))
+  // Without the barrier a node that is still catching up would deliver old messages.
+  if (!send(slot, read_barrier_request(), {.mode = CommandMode::read, .any_node = true}, terms))
     return;
   shared_->group.set_subscriber(id(), true);
   hold_until(slot);

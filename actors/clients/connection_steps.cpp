@@ -74,7 +74,11 @@ void ClientConnection::take_step(std::uint64_t slot, const RedisCommand& command
 bool ClientConnection::take_request_step(std::uint64_t slot, const RedisCommand& command, Step& step,
                                          Terms terms) {
   if (const auto* other = std::get_if<SubmitRequest>(&step)) {
+    if (other->holds)
+      hold_until(slot);
     send(slot, other->request, other->route, terms);
+  } else if (std::holds_alternative<AwaitUsers>(step)) {
+    await_users(slot, command, terms);
   } else if (const auto* publish = std::get_if<Publish>(&step)) {
     send_then(slot, command, publish->route, terms,
               [this, slot, publication = publish->publication](const Answer& a) {

@@ -11,6 +11,7 @@
 #include "actors/net/listener.hpp"
 #include "actors/net/poll_set.hpp"
 #include "actors/runtime/io_thread.hpp"
+#include "messages/parse_address.hpp"
 #include "server/refusal.hpp"
 
 namespace kiwi {
@@ -50,10 +51,12 @@ struct CheckIdle {};
 /// See ConnectionGroup::timer_to_set.
 struct GroupTimer {};
 
-using ServerImpl =
-    ClientPort::extend<caf::reacts_to<GiveUpClient>, caf::reacts_to<caf::open_atom>,
-                       caf::reacts_to<caf::close_atom>, caf::reacts_to<CheckQueue>,
-                       caf::reacts_to<CheckBacklogs>, caf::reacts_to<CheckIdle>, caf::reacts_to<GroupTimer>>;
+struct UsersChanged {};
+
+using ServerImpl = ClientPort::extend<caf::reacts_to<GiveUpClient>, caf::reacts_to<caf::open_atom>,
+                                      caf::reacts_to<caf::close_atom>, caf::reacts_to<CheckQueue>,
+                                      caf::reacts_to<CheckBacklogs>, caf::reacts_to<CheckIdle>,
+                                      caf::reacts_to<GroupTimer>, caf::reacts_to<UsersChanged>>;
 
 }  // namespace
 }  // namespace kiwi
@@ -63,6 +66,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::CheckQueue)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::CheckBacklogs)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::CheckIdle)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::GroupTimer)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(kiwi::UsersChanged)
 
 namespace kiwi {
 
@@ -75,10 +79,18 @@ struct ServerState : ClientHost {
   static constexpr const char* name = "redis-server";
 
   explicit ServerState(Self actor) : self(actor) {}
+  ~ServerState() override {
+    if (shared != nullptr)
+      shared->options.environment->acl->on_change({});
+  }
 
   void start(std::shared_ptr<RedisShared> with, ListeningSocket listening) {
     shared = std::move(with);
     shared->admission = Admission(shared->options.admission);
+    shared->options.environment->acl->on_change([address = self->address()] {
+      if (const auto server = caf::actor_cast<caf::actor>(address))
+        caf::anon_send(server, UsersChanged{});
+    });
     sockets.start(self->system(), [this] { look(); });
     door.emplace(std::move(listening), sockets, kDoor, shared->options.log);
   }
@@ -197,6 +209,12 @@ struct ServerState : ClientHost {
   void timer_fired() {
     begin_turn();
     shared->group.timer_fired();
+    end_turn();
+  }
+
+  /// The group closes the connections that may not stay, idle ones too.
+  void users_changed() {
+    begin_turn();
     end_turn();
   }
 
@@ -402,8 +420,20 @@ ServerImpl::behavior_type redis_server(ServerState::Self self, std::shared_ptr<R
       [state](CheckBacklogs) { state->check_backlogs(); },
       [state](CheckIdle) { state->check_idle(); },
       [state](GroupTimer) { state->timer_fired(); },
+      [state](UsersChanged) { state->users_changed(); },
       [self](caf::close_atom) { self->quit(); },
   };
+}
+
+void warn_of_easy_access(const RedisOptions& options) {
+  const auto& acl = *options.environment->acl;
+  if (acl.is_open() && !is_loopback(options.bind_address))
+    options.log->warn(
+        "event=no_password address={} help=\"whoever reaches this port can do everything; see "
+        "docs/security.md\"",
+        options.bind_address);
+  if (acl.has_recovery_user())
+    options.log->warn("event=recovery_user_enabled help=\"remove --recovery-password after the repair\"");
 }
 
 }  // namespace
@@ -415,6 +445,8 @@ tl::expected<RedisServer, std::string> spawn_redis_server(caf::actor_system& sys
                           ": " + listening.error());
   options.port = listening->port;
   auto log = options.log;
+  if (log)
+    warn_of_easy_access(options);
   auto where = options.bind_address + ":" + std::to_string(options.port);
   auto shared = std::make_shared<RedisShared>();
   shared->options = std::move(options);

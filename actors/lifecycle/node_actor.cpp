@@ -14,6 +14,7 @@
 #include "actors/peers/peer_server.hpp"
 #include "actors/storage_errors.hpp"
 #include "messages/fault_points.hpp"
+#include "statemachine/redis/users_copy.hpp"
 #include "storage/fs/storage_status.hpp"
 
 namespace kiwi {
@@ -140,6 +141,8 @@ void NodeState::serve(OpenedReplica opened) {
   const auto epoch = plan.epoch + services;
   auto options = plan.replica;
   options.raft.seed += services++;
+  if (const auto users = opened.machine->traits().users; users && plan.redis.environment)
+    users->watch([acl = plan.redis.environment->acl](auto newest) { acl->set_users(std::move(newest)); });
   auto parts = spawn_replica(self->system(), std::move(opened), std::move(options), plan.mode, epoch);
   replica = parts.raft;
   static constexpr const char* kNames[] = {"log store", "state machine", "snapshot builder", "adaptor",

@@ -123,6 +123,9 @@ void RaftState::propose_for(Origin origin, EntryKind kind, Bytes payload) {
     ++writes->in_flight;
   if (kind == EntryKind::command && refuse_for_level(origin, payload))
     return;
+  // An older member could not read the caller. A leader whose log lacks the activation has no users either.
+  if (slot != nullptr && core->membership().feature_level < kFeatureLevel3)
+    payload = payload.window(payload.view().substr(caller_bytes(payload.view())));
   auto index = core->propose(kind, std::move(payload));
   if (writes != nullptr && index)
     writes->last = *index;

@@ -6,12 +6,14 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <chrono>
 #include <climits>
 #include <cstdio>
 #include <ctime>
 #include <fstream>
 #include <random>
+#include <system_error>
 #include <tuple>
 
 #include "embedding/os/memory_limit.hpp"
@@ -23,6 +25,13 @@ namespace {
 
 std::uint64_t in_microseconds(const timeval& t) {
   return static_cast<std::uint64_t>(t.tv_sec) * 1'000'000 + static_cast<std::uint64_t>(t.tv_usec);
+}
+
+std::uint64_t secret_number() {
+  std::uint64_t number = 0;
+  if (::getentropy(&number, sizeof number) != 0)
+    throw std::system_error(errno, std::generic_category(), "getentropy");
+  return number;
 }
 
 std::string redis_log_level(spdlog::level::level_enum level) {
@@ -71,6 +80,8 @@ std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& opt
   e->forwards = options.follower_mode == FollowerMode::forward;
   e->cluster_enabled = options.cluster_enabled;
   e->master_name = options.sentinel_master_name;
+  e->acl = std::make_shared<Acl>(
+      Acl::Options{options.passwords.requirepass, options.passwords.recovery_password, secret_number});
   ConfigFacts facts;
   facts.cluster_enabled = e->cluster_enabled;
   facts.port = identity.address.redis_port;

@@ -29,6 +29,14 @@ enum class FollowerMode : std::uint8_t { redirect, forward };
 /// mode, election timeout and heartbeat on all members (docs/guarantees.md).
 enum class ReadMode : std::uint8_t { quorum, lease };
 
+/// A node's own passwords (docs/security.md), of at most 4 KiB. Empty: none.
+struct PasswordOptions {
+  /// Of the default user, while that has no replicated one.
+  std::string requirepass;
+  /// Of the unrestricted user "recovery", who exists only on this node.
+  std::string recovery_password;
+};
+
 struct NodeOptions {
   // --- Identity. A directory that exists knows all of it, and what contradicts it is an error.
 
@@ -75,6 +83,7 @@ struct NodeOptions {
   std::uint64_t total_query_buffer_bytes = 1u << 30;
   std::uint32_t idle_timeout_s = 0;     // --timeout; 0: none
   std::uint32_t tcp_keepalive_s = 300;  // 0: none
+  PasswordOptions passwords;
 
   // --- Raft
 

@@ -7,6 +7,8 @@
 #include "lab/invariants/texts.hpp"
 #include "lab/pushed_message.hpp"
 #include "messages/codec.hpp"
+#include "statemachine/commands/acl/access.hpp"
+#include "statemachine/commands/connection_requests.hpp"
 
 namespace kiwi::lab::invariants {
 
@@ -18,6 +20,11 @@ constexpr std::uint64_t kSlotOfNoCommand = UINT64_MAX;
 
 std::string place_of(ConnectionId connection, std::uint64_t slot) {
   return "connection " + std::to_string(connection) + ", command " + std::to_string(slot);
+}
+
+/// Below feature level 3 a request goes into the log without its caller.
+std::uint64_t hash_of_request(std::string_view request) {
+  return hash_of(request.substr(caller_bytes(request)));
 }
 
 bool is_refusal(AnswerKind kind) { return kind != AnswerKind::done && kind != AnswerKind::unknown; }
@@ -60,7 +67,9 @@ void ClientChecks::submitted(ConnectionId connection, NodeId node, const ClientC
   }
   slot->submitted = true;
   slot->mode = command.mode;
-  slot->payload = hash_of(command.payload.view());
+  slot->payload = hash_of_request(command.payload.view());
+  static const auto kBarrier = hash_of(encode_request({read_barrier_request()}).view());
+  slot->indirect = slot->indirect || slot->payload == kBarrier;
   slot->floor = ledger_.committed();
   auto& n = nodes_[node];
   if (command.mode == CommandMode::stale_read)
@@ -95,6 +104,7 @@ void ClientChecks::answered(ConnectionId connection, NodeId node, const Answer& 
   slot->answered = true;
   slot->kind = answer.kind;
   slot->reply = hash_of(answer.reply);
+  slot->indirect = slot->indirect || has_denial(answer.reply);
   // An error of no entry and no state is the node's own: the command needs a higher feature level.
   if (is_refusal(answer.kind) || (answer.reply.is_error() && !answer.index))
     refused(*slot);
@@ -231,7 +241,7 @@ void ClientChecks::executed(NodeId node, const Entry& entry, const Reply& reply)
   const auto header = session_of(entry.payload);
   if (header.session)
     check_session_order(header, entry.id.index);
-  const auto payload = hash_of(entry.payload.view().substr(header.node ? kSessionHeaderBytes : 0));
+  const auto payload = hash_of_request(entry.payload.view().substr(header.node ? kSessionHeaderBytes : 0));
   if (const auto known = submitted_.find(payload); known != submitted_.end()) {
     auto& all = known->second;
     all.applied += all.last < entry.id.index ? 1 : 0;
@@ -264,7 +274,7 @@ void ClientChecks::check_session_order(const SessionHeader& header, Index index)
 
 void ClientChecks::queried(NodeId node, Index applied, const StateQuery& query, const StateAnswer& answer) {
   auto& reads = nodes_[node].reads;
-  const auto expected = reads.find(hash_of(query.payload.view()));
+  const auto expected = reads.find(hash_of_request(query.payload.view()));
   if (expected != reads.end() && !answer.overloaded)
     expected->second.effects.push_back({applied, hash_of(answer.reply)});
 }

@@ -164,6 +164,7 @@ NodeStart SimNode::node_start(OpenedReplica opened) {
   start.serve_peers = false;
   start.serve_redis = false;
   start.serve_clients = [this](const ReplicaActor& replica) { return serve_clients(replica); };
+  start.redis.environment = environment_ = std::make_shared<const ServerEnvironment>();
   start.hands_over = true;
   auto& r = start.replica;
   r.cluster_token = options_.cluster_token;

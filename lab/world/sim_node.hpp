@@ -229,7 +229,8 @@ class SimNode final : public CoordinatorHost {
   caf::actor joiner_;
   caf::actor gate_;  // what serves clients
   bool gate_closing_ = false;
-  std::shared_ptr<RedisShared> shared_;  // while new clients are taken
+  std::shared_ptr<const ServerEnvironment> environment_;  // of this life: its users follow the state machine
+  std::shared_ptr<RedisShared> shared_;                   // while new clients are taken
   std::map<caf::actor_id, caf::actor> clients_;
 
   ChanceStream log_delay_, data_delay_, slow_delay_, cost_;

@@ -25,7 +25,7 @@ caf::actor SimNode::serve_clients(const ReplicaActor& replica) {
   o.port = address_of(id_).redis_port;
   o.replica = replica;
   o.log = logger_;
-  auto environment = std::make_shared<ServerEnvironment>();
+  auto environment = std::make_shared<ServerEnvironment>(*environment_);
   environment->kiwi_version = "lab";
   environment->run_id = "0000000000000000000000000000000000000000";
   environment->redis_port = o.port;

@@ -60,8 +60,8 @@ LIBRARIES = {
 LAYERS = {
     "storage": ["fs", "snapshot", "db", "log", "testing"],
     "statemachine": ["engine", "transaction", "types", "scripting", "commands", "redis", "backup"],
-    "statemachine/commands": ["common", "strings", "bitmaps", "hyperloglog", "hashes", "lists", "sets", "sorted_sets", "geo",
-                              "streams", "dump", "keys", "scripting"],
+    "statemachine/commands": ["common", "acl", "strings", "bitmaps", "hyperloglog", "hashes", "lists", "sets", "sorted_sets",
+                              "geo", "streams", "dump", "keys", "scripting"],
     "actors": ["runtime", "net", "log_store", "state_machine", "snapshot_builder", "peers", "clients", "raft_core",
                "lifecycle"],
 }
@@ -77,6 +77,7 @@ EXTRA = {
     "storage/db/crc32c.cpp": {"isa-l/"},
     # A log store does its IO through RocksDB's Env, which the simulator replaces.
     "include/kiwi/log_storage.hpp": {"rocksdb/status.h"},
+    "statemachine/commands/acl/passwords.cpp": {"openssl/"},
     "statemachine/commands/geo/geohash.cpp": {"sleef.h"},
     "statemachine/commands/dump/payload.cpp": {"isa-l/"},
     "statemachine/commands/dump/rdb_io.cpp": {"liblzf/"},

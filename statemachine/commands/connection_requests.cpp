@@ -27,6 +27,8 @@ ConnectionRequest connection_request_of(const RedisCommand& command) {
     return ConnectionRequest::watch;
   if (size == 2 && is_word(name, "unwatch"))
     return ConnectionRequest::unwatch;
+  if (size == 3 && is_word(name, "config"))
+    return ConnectionRequest::default_password;
   return size == 2 && is_word(name, "config") ? ConnectionRequest::keyspace_events : ConnectionRequest::none;
 }
 
@@ -41,5 +43,9 @@ RedisCommand exec_request(std::string_view watcher, std::uint64_t watches, std::
 }
 
 RedisCommand keyspace_events_request(std::string_view classes) { return request_of({"config", classes}); }
+
+RedisCommand default_password_request(std::string_view hash) {
+  return request_of({"config", "requirepass", hash});
+}
 
 }  // namespace kiwi

@@ -1,7 +1,9 @@
 #include "statemachine/commands/dispatch.hpp"
 
 #include <string>
+#include <utility>
 
+#include "statemachine/commands/acl/access.hpp"
 #include "statemachine/commands/command_table.hpp"
 #include "statemachine/commands/common/text.hpp"
 #include "statemachine/commands/connection_requests.hpp"
@@ -18,6 +20,12 @@ Reply execute(Transaction& tx, const RedisCommand& command) {
     return Reply::error(wrong_arity_error(*spec));
   if (spec == nullptr || spec->handler == nullptr)
     return Reply::error(unknown_command_error(command));
+  if (restricted_user_of(tx) != nullptr) {
+    // A container may run its subcommands itself, and only they have keys.
+    const auto* exact = find_command(command);
+    if (auto error = tx.access()->deny(tx, exact != nullptr ? *exact : *spec, command))
+      return std::move(*error);
+  }
   if (tx.is_query() && spec->place == CommandPlace::write)
     return Reply::error("ERR '" + full_name(*spec) + "' changes the state and cannot be a query");
   return tx.run(spec->handler, command);

@@ -35,6 +35,7 @@ std::vector<CommandSpec> declared_commands() {
       {key_read_commands()},
       {expire_commands()},
       {database_commands(), kFeatureLevel3},
+      {acl_commands(), kFeatureLevel3},
       {script_commands(), kFeatureLevel3},
       {function_commands(), kFeatureLevel3},
       {compare_commands(), kFeatureLevel3},
@@ -146,6 +147,7 @@ std::span<const CommandSpec> subcommands_of(std::string_view container) {
     std::span<const CommandSpec> subcommands;
   };
   static const Container kContainers[] = {
+      {"acl", acl_subcommands()},
       {"client", command_rows::kClientSubcommands},
       {"cluster", command_rows::kClusterSubcommands},
       {"command", command_rows::kCommandSubcommands},

@@ -116,7 +116,8 @@ MachineTraits RedisMachine::traits() const {
           .expires_in_slices = true,
           .reject = reject_unknown,
           .level_of = level_of_payload,
-          .has_sessions = true};
+          .has_sessions = true,
+          .users = impl_->users_copy};
 }
 
 AppliedState RedisMachine::applied_state() const {
@@ -220,6 +221,7 @@ Result<ApplyResult> RedisMachine::apply(const std::vector<Entry>& entries) {
         }
       }
     }
+    impl_->users_copy->update(impl_->users, impl_->state.applied.index);
     if (entries.size() > 1)
       KIWI_MARK("apply.many");
     ++impl_->totals.batches_applied;

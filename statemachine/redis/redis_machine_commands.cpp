@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "messages/fault_points.hpp"
+#include "statemachine/commands/acl/access.hpp"
+#include "statemachine/commands/acl/acl_commands.hpp"
 #include "statemachine/commands/command_table.hpp"
 #include "statemachine/commands/common/arguments.hpp"
 #include "statemachine/commands/common/text.hpp"
@@ -43,6 +45,7 @@ Reply run_queued(Transaction& tx, const RedisCommand& exec) {
     if (!request)
       fail("ERR a queued command cannot be decoded: " + request.error().what);
     tx.select(request->database);
+    tx.access()->begin_queued(request->caller);
     const auto left = tx.budget().bytes_left();
     replies.push_back(execute(tx, request->command));
     // A command with one value for a reply does not charge for it.
@@ -61,7 +64,24 @@ Reply set_keyspace_events(Transaction& tx, const RedisCommand& command) {
   return Reply::ok();
 }
 
+Reply run_as_config_set(Transaction& tx, Handler handler, const RedisCommand& request) {
+  if (restricted_user_of(tx) != nullptr) {
+    const RedisCommand config_set{{Bytes::copy_of("config"), Bytes::copy_of("set")}};
+    if (auto error = tx.access()->deny(tx, *find_command(config_set), config_set))
+      return std::move(*error);
+  }
+  return tx.run(handler, request);
+}
+
 }  // namespace
+
+void RedisMachine::Impl::conclude(const Access& access, Reply& reply) {
+  // An entry that changes users has an error for its reply only if it was undone.
+  if (access.changed_users() != nullptr && !reply.is_error())
+    users = access.changed_users();
+  if (const auto& denial = access.denial())
+    reply = with_denial(std::move(reply), *denial);
+}
 
 bool RedisMachine::Impl::admit(const Entry& entry, const SessionHeader& header) {
   const auto verdict = sessions.admit(header, entry.id.index);
@@ -86,13 +106,15 @@ Reply RedisMachine::Impl::apply_command(const Entry& entry, const ClientRequest&
     return Reply::error("ERR DB index is out of range");
   Budget whole;
   ChangedKeys changed;
+  Access access(*users, KIWI_MUTANT(apply_ignores_user) ? Caller{} : request.caller);
   const auto seed = entry.id.index.value + (KIWI_MUTANT(random_by_node) ? totals.queries : 0);
   Transaction tx(*overlay, inline_budget ? *inline_budget : whole,
                  {.seed = mix(seed),
                   .feature_level = membership.feature_level,
                   .database = request.database,
                   .effects = &effects,
-                  .changed = watches.empty() ? nullptr : &changed});
+                  .changed = watches.empty() ? nullptr : &changed,
+                  .access = &access});
   auto reply = run(tx, command, entry.id.index);
   if (watches.concern(changed)) {
     if (inline_budget)
@@ -100,10 +122,13 @@ Reply RedisMachine::Impl::apply_command(const Entry& entry, const ClientRequest&
     whole = Budget();
     watches.touch(changed, tx);
   }
+  conclude(access, reply);
   return reply;
 }
 
 Reply RedisMachine::Impl::run(Transaction& tx, const RedisCommand& command, Index index) {
+  if (!tx.access()->authenticated())
+    return Reply::error(std::string(kNoAuthError));
   const auto& args = command.args;
   auto kind = tx.feature_level() < kFeatureLevel3 ? ConnectionRequest::none : connection_request_of(command);
   if (tx.is_query() && (kind != ConnectionRequest::exec || !args[1].empty()))
@@ -124,7 +149,9 @@ Reply RedisMachine::Impl::run(Transaction& tx, const RedisCommand& command, Inde
         return holds ? tx.run(run_queued, command) : Reply::nil_array();
       }
       case ConnectionRequest::keyspace_events:
-        return tx.run(set_keyspace_events, command);
+        return run_as_config_set(tx, set_keyspace_events, command);
+      case ConnectionRequest::default_password:
+        return run_as_config_set(tx, set_default_password, command);
     }
     return execute(tx, command);
   } catch (const OverBudget& over) {
@@ -144,13 +171,16 @@ StateAnswer RedisMachine::Impl::answer(const StateQuery& query, const Decoded<Cl
     return answered;
   }
   Budget whole;
+  Access access(*users, request->caller);
   Transaction tx(*overlay, inline_budget ? *inline_budget : whole,
                  {.now_ms = query.now_ms,
                   .seed = mix(mix(mix(state.applied.index.value) ^ query.now_ms) ^ query.token),
                   .feature_level = membership.feature_level,
                   .database = request->database,
-                  .is_query = true});
+                  .is_query = true,
+                  .access = &access});
   answered.reply = run(tx, request->command, Index());
+  conclude(access, answered.reply);
   totals.keyspace_hits += tx.hits();
   totals.keyspace_misses += tx.misses();
   if (KIWI_MUTANT(always_wrong) && totals.queries % 50 == 0 && answered.reply.type == Reply::Type::bulk)

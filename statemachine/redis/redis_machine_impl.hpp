@@ -18,6 +18,7 @@
 #include "statemachine/redis/digest.hpp"
 #include "statemachine/redis/redis_machine.hpp"
 #include "statemachine/redis/sessions.hpp"
+#include "statemachine/redis/users_copy.hpp"
 #include "statemachine/redis/watches.hpp"
 #include "statemachine/transaction/transaction.hpp"
 
@@ -46,6 +47,8 @@ struct RedisMachine::Impl {
   StateAnswer answer(const StateQuery& query, const Decoded<ClientRequest>& request);
   /// Turns a budget that runs out into the reply, unless it is the small one of an inline batch.
   Reply run(Transaction& tx, const RedisCommand& command, Index index);
+  /// Adds to the reply what the connection must know of `access`, and keeps the users that it has changed.
+  void conclude(const Access& access, Reply& reply);
   /// After an entry or a query.
   void destroy_some_old(const Decoded<ClientRequest>& request);
   static constexpr std::size_t kForeseen = 16;
@@ -85,6 +88,8 @@ struct RedisMachine::Impl {
   Sessions sessions;
   bool sessions_changed = false;
   Watches watches;
+  std::shared_ptr<const Users> users = std::make_shared<const Users>();  // as stored in the system database
+  std::shared_ptr<UsersCopy> users_copy;
   ApplyEffects effects;    // of the batch that is being applied
   bool unwritten = false;  // something was applied that no WriteBack has
   // Both hold on to the database while it is open: there from load() until install().

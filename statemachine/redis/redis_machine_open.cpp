@@ -2,6 +2,7 @@
 
 #include "messages/codec.hpp"
 #include "rocksdb/write_batch.h"
+#include "statemachine/commands/acl/acl_commands.hpp"
 #include "statemachine/engine/storage_failure.hpp"
 #include "statemachine/redis/redis_machine_impl.hpp"
 
@@ -86,6 +87,13 @@ void RedisMachine::Impl::load(const Membership& initial) {
   watches = std::move(*open_watches);
   database->set_durable(state.applied.index);
   overlay->load_first_deadline();
+  Budget budget;
+  Transaction tx(*overlay, budget, {.is_query = true});
+  auto stored_users = read_users(tx);
+  if (!stored_users)
+    refuse(StorageKind::corruption, database->dir() + ": the users cannot be decoded");
+  users = std::make_shared<const Users>(std::move(*stored_users));
+  users_copy->update(users, state.applied.index);
 }
 
 Result<std::unique_ptr<RedisMachine>> RedisMachine::open(const RedisMachineOptions& options,
@@ -106,6 +114,7 @@ Result<std::unique_ptr<RedisMachine>> RedisMachine::open(const RedisMachineOptio
       std::make_unique<Impl>(std::move(*database), options.record_cache_bytes, options.key_memory_bytes,
                              unwritten_bytes(options), least_table_bytes(options));
   try {
+    impl->users_copy = std::make_shared<UsersCopy>(*impl->database->slot()->env, impl->directory());
     impl->load(initial);
   } catch (const StorageFailure& failure) {
     return tl::unexpected(failure.error);

@@ -48,7 +48,8 @@ struct ScriptCall {
   std::span<const Bytes> arguments;
   /// For redis.call(). Takes a command that has a name.
   std::function<Reply(const RedisCommand&)> execute;
-  std::function<bool(const RedisCommand&)> is_known;
+  /// For redis.acl_check_cmd(). Nothing: the command is unknown.
+  std::function<std::optional<bool>(const RedisCommand&)> is_permitted;
 };
 
 class Program {

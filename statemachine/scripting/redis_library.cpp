@@ -50,14 +50,14 @@ int call_command(lua_State* state) {
   return kRaises && reply.is_error() ? lua_error(state) : 1;
 }
 
-/// There are no users yet: every command is permitted.
 int check_permission(lua_State* state) {
   RedisCommand command;
   if (const auto fault = read_command(state, command); !fault.empty())
     raise_reply(state, fault);
-  if (!sandbox().call->is_known(command))
+  const auto permitted = sandbox().call->is_permitted(command);
+  if (!permitted)
     raise_reply(state, "Invalid command passed to redis.acl_check_cmd()");
-  lua_pushboolean(state, 1);
+  lua_pushboolean(state, permitted.value_or(false) ? 1 : 0);
   return 1;
 }
 

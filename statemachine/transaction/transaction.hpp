@@ -25,6 +25,8 @@
 
 namespace kiwi {
 
+class Access;
+
 using data_format::kSystemDatabase;
 using data_format::Meta;
 using data_format::Record;
@@ -52,6 +54,7 @@ class Transaction {
     bool is_query = false;            // it must change nothing
     ApplyEffects* effects = nullptr;  // an entry needs it
     ChangedKeys* changed = nullptr;   // null: no key is watched
+    Access* access = nullptr;         // null: there are no users
   };
 
   /// `rows` and `budget` must outlive it.
@@ -78,6 +81,7 @@ class Transaction {
   /// Uniform below `bound`; of all 64 bits for 0.
   std::uint64_t random(std::uint64_t bound = 0);
   Budget& budget() { return budget_; }
+  Access* access() const { return terms_.access; }
 
   // --- Databases. The calls below are about the selected one.
   std::uint8_t database() const { return terms_.database; }

@@ -39,6 +39,8 @@ TESTS = [
     Test("run_script", 180, in_quick=False),
     Test("protocol", 120),
     Test("command_table", 120),
+    Test("acl", 300),
+    Test("acl_cluster", 400, in_quick=False, lane="waits"),
     Test("config_set", 180, lane="waits"),
     Test("oracle_fuzz", 300),
     Test("oracle_types", 600),

@@ -45,6 +45,8 @@ std::span<const CommandSpec> dump_commands();
 std::span<const CommandSpec> sort_commands();
 std::span<const CommandSpec> memory_commands();
 std::span<const CommandSpec> memory_subcommands();
+std::span<const CommandSpec> acl_commands();
+std::span<const CommandSpec> acl_subcommands();
 std::span<const CommandSpec> script_commands();
 std::span<const CommandSpec> script_subcommands();
 std::span<const CommandSpec> function_commands();

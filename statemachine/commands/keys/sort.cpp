@@ -8,6 +8,8 @@
 #include <optional>
 #include <vector>
 
+#include "statemachine/commands/acl/access.hpp"
+#include "statemachine/commands/command_table.hpp"
 #include "statemachine/commands/common/arguments.hpp"
 #include "statemachine/commands/common/double_text.hpp"
 #include "statemachine/commands/common/handler.hpp"
@@ -85,7 +87,17 @@ struct SortOptions {
   }
 };
 
-SortOptions parse_sort_options(const RedisCommand& command, bool may_store) {
+/// Which keys a pattern names depends on the data, so its user must be permitted to read all.
+void check_pattern_keys(Transaction& tx, const RedisCommand& command, const SortOptions& options) {
+  const auto* user = restricted_user_of(tx);
+  const bool by = options.by && options.by->names_keys();
+  if (user != nullptr && (by || std::ranges::any_of(options.get, &SortPattern::names_keys)) &&
+      !may_read_all_keys(*user, *find_command(command), command, tx.budget()))
+    fail(std::string(by ? "ERR BY" : "ERR GET") +
+         " option of SORT denied due to insufficient ACL permissions.");
+}
+
+SortOptions parse_sort_options(Transaction& tx, const RedisCommand& command, bool may_store) {
   SortOptions options;
   for (Arguments args(command, 2); !args.done();) {
     if (args.take("asc")) {
@@ -109,6 +121,7 @@ SortOptions parse_sort_options(const RedisCommand& command, bool may_store) {
   }
   if (options.get.empty())
     options.get.emplace_back("#");
+  check_pattern_keys(tx, command, options);
   return options;
 }
 
@@ -249,11 +262,11 @@ std::vector<Reply> sorted_values(Transaction& tx, std::string_view key, SortOpti
 }
 
 Reply sort_ro(Transaction& tx, const RedisCommand& command) {
-  return Reply::array(sorted_values(tx, command.args[1].view(), parse_sort_options(command, false)));
+  return Reply::array(sorted_values(tx, command.args[1].view(), parse_sort_options(tx, command, false)));
 }
 
 Reply sort_key(Transaction& tx, const RedisCommand& command) {
-  const auto options = parse_sort_options(command, true);
+  const auto options = parse_sort_options(tx, command, true);
   auto values = sorted_values(tx, command.args[1].view(), options);
   if (!options.destination)
     return Reply::array(std::move(values));

@@ -2,6 +2,7 @@
 
 #include "messages/limits.hpp"
 #include "messages/resp_inline.hpp"
+#include "statemachine/commands/acl/access.hpp"
 #include "statemachine/commands/command_table.hpp"
 #include "statemachine/commands/common/arguments.hpp"
 #include "statemachine/commands/common/text.hpp"
@@ -58,6 +59,9 @@ Reply not_for_scripts() { return Reply::error("ERR This Redis command is not all
 
 /// The others of a connection or a node would differ between replicas.
 Reply answer_as_connection(Transaction& tx, const CommandSpec& spec, const RedisCommand& command) {
+  if (restricted_user_of(tx) != nullptr)
+    if (auto error = tx.access()->deny(tx, spec, command))
+      return *error;
   const auto& args = command.args;
   if (spec.name == "ping" && args.size() != 2)
     return args.size() == 1 ? Reply::simple("PONG") : errors::wrong_arity("ping");
@@ -89,6 +93,14 @@ Reply execute_for_script(Transaction& tx, const RedisCommand& command, bool read
     return Reply::error("ERR " + command.args[0].str() +
                         " command is not allowed with BLOCK option from scripts");
   return is_for_machine(*spec) ? execute(tx, command) : answer_as_connection(tx, *spec, command);
+}
+
+std::optional<bool> is_permitted(Transaction& tx, const RedisCommand& command) {
+  const auto* spec = find_for_script(tx, command);
+  if (spec == nullptr)
+    return std::nullopt;
+  const auto* user = restricted_user_of(tx);
+  return user == nullptr || !check_command(*user, *spec, command, tx.budget());
 }
 
 }  // namespace
@@ -141,7 +153,7 @@ Reply invoke_program(Transaction& tx, Program& program, const RedisCommand& comm
        .arguments = given.subspan(invocation.key_count),
        .execute = [&tx,
                    read_only](const RedisCommand& inner) { return execute_for_script(tx, inner, read_only); },
-       .is_known = [&tx](const RedisCommand& inner) { return find_for_script(tx, inner) != nullptr; }},
+       .is_permitted = [&tx](const RedisCommand& inner) { return is_permitted(tx, inner); }},
       invocation.function);
 }
 

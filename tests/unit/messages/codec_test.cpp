@@ -235,11 +235,13 @@ TEST(CodecSpoilt, TruncatedRequestsAndResponsesAreErrors) {
     EXPECT_FALSE(decode_response(Bytes::copy_of(std::string_view(response).substr(0, n)))) << n;
 }
 
-TEST(CodecRequests, KeepTheirDatabaseAndSession) {
+TEST(CodecRequests, KeepTheirDatabaseSessionAndCaller) {
   const SessionHeader session{NodeId(2), Index(30), 400, 399};
   for (const ClientRequest& request : {ClientRequest{{{Bytes::copy_of("a")}}, 15},
                                        {{{Bytes::copy_of("a")}}, 0, session},
-                                       {{{Bytes::copy_of("a")}}, 1, session}}) {
+                                       {{{Bytes::copy_of("a")}}, 1, session},
+                                       {{{Bytes::copy_of("a")}}, 0, {}, {Caller::kDefaultUser}},
+                                       {{{Bytes::copy_of("a")}}, 3, session, {7, 99}}}) {
     const auto encoded = encode_request(request);
     EXPECT_EQ(decode_request(encoded).value(), request);
     EXPECT_EQ(session_of(encoded), request.session);
@@ -252,8 +254,8 @@ TEST(CodecSpoilt, ErrorsSayWhatIsWrong) {
   std::string spoilt = encode_entry(sample_entry());
   spoilt[30] ^= 1;
   EXPECT_EQ(decode_entry(Bytes(std::move(spoilt))).error().what, "wrong checksum");
-  EXPECT_EQ(decode_request(Bytes::copy_of(std::string_view("\x04\0\0\0\0", 5))).error().what,
-            "unknown format version 4");
+  EXPECT_EQ(decode_request(Bytes::copy_of(std::string_view("\x06\0\0\0\0", 5))).error().what,
+            "unknown format version 6");
   EXPECT_EQ(decode_request(Bytes::copy_of(std::string_view("\x02\x10\0\0\0\0", 6))).error().what,
             "no such database");
   EXPECT_EQ(decode_request(Bytes::copy_of(std::string_view("\x01\0\0\0\0", 5))).error().what, "no command");

@@ -1,5 +1,6 @@
 kiwi_test(server_test
   SOURCES
+    acl_test.cpp
     client_registry_test.cpp
     cluster_test.cpp
     command_docs_test.cpp

@@ -51,7 +51,8 @@ TEST(CommandTable, EveryRowIsWhole) {
     EXPECT_TRUE((spec.flags & kFlagMovableKeys) != 0 || (spec.numkeys_at == 0 && spec.more_keys == nullptr));
     EXPECT_EQ(spec.first_key == 0, spec.key_step == 0);
     // These go through the log, and Redis does not call them writes.
-    const bool only_logged = spec.group == "pubsub" || spec.group == "scripting" || spec.has_subcommands;
+    const bool only_logged = spec.group == "pubsub" || spec.group == "scripting" || spec.has_subcommands ||
+                             spec.container == "acl";
     EXPECT_TRUE((spec.flags & kFlagWrite) != 0 ? spec.place == CommandPlace::write
                                                : spec.place != CommandPlace::write || only_logged);
     EXPECT_TRUE((spec.flags & kFlagReadonly) == 0 || spec.place == CommandPlace::read);

@@ -112,7 +112,9 @@ class Server {
 
   /// The whole way of a command that needs no actor but for the node's status or a replicated setting.
   Reply reply(const RedisCommand& c) {
-    const auto made = step(c);
+    auto made = step(c);
+    if (std::holds_alternative<AwaitUsers>(made))
+      made = session->resume(c, now_ms);
     if (const auto* now = std::get_if<ReplyNow>(&made))
       return now->reply;
     if (std::holds_alternative<NeedStatus>(made))

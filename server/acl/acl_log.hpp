@@ -1,0 +1,38 @@
+#pragma once
+
+// ACL LOG: the recent denials of this node's clients. A value without IO.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <string_view>
+
+#include "messages/reply.hpp"
+#include "statemachine/commands/acl/permissions.hpp"
+
+namespace kiwi {
+
+struct ClientInfo;
+
+class AclLog {
+ public:
+  /// `user`: for a failed AUTH, the name that was tried. At most `limit` entries stay.
+  void add(const Denial& denial, std::string_view user, const ClientInfo& client, std::uint64_t now_ms,
+           std::size_t limit);
+  void reset() { entries_.clear(); }
+  Reply newest(std::size_t count, std::uint64_t now_ms) const;
+
+ private:
+  struct Entry {
+    Denial denial;
+    std::string user;
+    std::string client;  // of the last time
+    std::uint64_t time_ms = 0;
+    std::int64_t count = 1;
+  };
+
+  std::deque<Entry> entries_;  // newest first
+};
+
+}  // namespace kiwi

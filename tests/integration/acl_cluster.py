@@ -1,0 +1,179 @@
+"""Users bind on every node: through a fail-over, kill -9 of all, a snapshot and a restore. The way back from a
+lock-out works, and no password is in any file."""
+import functools
+import os
+
+from kiwi.check import eventually, expect, expect_equal, run, run_cases
+from kiwi.cluster import Cluster
+from kiwi.commands import BAD_DIRECTORY, command
+from kiwi.snapshots import SHORT_LOG, expect_same_data, purge_beyond, restore
+from kiwi.users import PATIENCE, fails, log_in, ok, plain
+
+# Every password has this in it.
+MARK = "Zq7x"
+ADMIN, APP, DEFAULT, LOCAL, RECOVERY = (f"{name}-{MARK}" for name in ("admin", "app", "default", "local", "recovery"))
+FLAGS = ["--follower-mode", "forward", "--election-timeout-ms", "1000", "--log-level", "trace", *SHORT_LOG]
+
+
+def connect_as_admin(node, _timeout=None):
+    return log_in(node, "admin", ADMIN)
+
+
+def be_admin(cluster):
+    for node in cluster.nodes:
+        node.connect = functools.partial(connect_as_admin, node)
+
+
+def expect_bound(node):
+    with plain(node) as stranger:
+        fails(stranger, "NOAUTH", "PING")
+    with log_in(node, "app", APP) as app:
+        eventually(PATIENCE, "a permitted write", lambda: app.call("SET", "app:1", "v") == "OK")
+        fails(app, "NOPERM", "SET", "other", "v")
+        fails(app, "NOPERM", "RAFT.NODES")
+        fails(app, "can't access", "EVAL", "return redis.call('set', 'other', 'v')", 0)
+
+
+def a_change_binds_at_once(options):
+    cluster = options.cluster
+    leader = cluster.wait_leader()
+    first, second = cluster.followers(leader)
+    with plain(first) as operator, plain(second) as early:
+        expect_equal(early.call("PING"), "PONG", "without a password")
+        ok(operator, "ACL", "SETUSER", "admin", "on", ">" + ADMIN, "~*", "&*", "+@all")
+        expect_equal(operator.pipeline([("CONFIG", "SET", "requirepass", DEFAULT), ("GET", "k")]), ["OK", None],
+                     "who sets the password stays in")
+        fails(early, "NOAUTH", "SET", "k", "v")
+        fails(operator, "Syntax error", "ACL", "SETUSER", "app", APP)
+        replies = operator.pipeline([("MULTI",), ("ACL", "SETUSER", "app", "on", ">" + APP, "~app:*", "&news", "+@all",
+                                                  "-@admin"), ("EXEC",)])
+        expect_equal(replies[-1], ["OK"], "SETUSER in a transaction")
+    be_admin(cluster)
+    for node in cluster.nodes:
+        expect_bound(node)
+    with leader.connect() as admin:
+        for i in range(10):
+            ok(admin, "ACL", "SETUSER", "turn", "on", "resetpass", f">{i}{MARK}", "~*", "+@all")
+            log_in(first, "turn", f"{i}{MARK}").close()
+            with plain(second) as late:
+                if i > 0 and late.call("AUTH", "turn", f"{i - 1}{MARK}") == "OK":
+                    fails(late, "NOAUTH", "SET", "k", "v")
+
+
+def connections_are_closed_on_every_node(options):
+    leader = options.cluster.wait_leader()
+    follower = options.cluster.followers(leader)[0]
+    with leader.connect() as admin:
+        ok(admin, "ACL", "SETUSER", "guest", "on", "nopass", "&a", "&b", "+@all")
+        with log_in(follower, "guest", "") as idle, log_in(follower, "guest", "") as on_a, \
+                log_in(follower, "guest", "") as on_b:
+            on_a.call("SUBSCRIBE", "a")
+            on_b.call("SUBSCRIBE", "b")
+            ok(admin, "ACL", "SETUSER", "guest", "resetchannels", "&b")
+            on_a.wait_closed()
+            admin.call("PUBLISH", "b", "still")
+            expect_equal(on_b.read_reply(), [b"message", b"b", b"still"], "a channel that is still permitted")
+            expect_equal(admin.call("ACL", "DELUSER", "guest"), 1, "DELUSER")
+            on_b.wait_closed()
+            idle.wait_closed()
+
+
+def a_snapshot_brings_users(options):
+    cluster = options.cluster
+    old = cluster.wait_leader()
+    old.kill9()
+    leader = cluster.wait_leader(PATIENCE)
+    expect_bound(leader)
+    expect_equal(leader.call("ACL", "SETUSER", "late", "on", "nopass", "+ping"), "OK", "SETUSER")
+    purge_beyond(cluster, leader.applied() + 10)
+    old.start().wait_port()
+    eventually(60.0, "a snapshot is installed", lambda: int(old.info()["raft_snapshots_installed"]) > 0)
+    log_in(old, "late", "").close()
+    expect_bound(old)
+    expect_same_data(cluster)
+
+
+def a_restore_brings_users(options):
+    folder = os.path.join(options.cluster.folder, "backup")
+    node = options.cluster.followers()[0]
+    expect_equal(node.stop(), 0, "exit code")
+    command("backup", "--dir", node.dir, "--to", folder)
+    node.start().wait_port()
+    with Cluster(1, start=False) as copy:
+        restore(folder, copy)
+        be_admin(copy)
+        copy.start()
+        expect_bound(copy.nodes[0])
+
+
+def a_crashed_node_is_closed_without_a_leader(_options):
+    """Its data comes back without the password, and nothing is applied while it is alone."""
+    with Cluster(3, extra=["--election-timeout-ms", "1000"]) as cluster:
+        node = cluster.wait_leader()
+        with plain(node) as operator:
+            ok(operator, "CONFIG", "SET", "requirepass", DEFAULT)
+        for each in cluster.nodes:
+            each.kill9()
+        with plain(node.start().wait_port()) as operator:
+            fails(operator, "NOAUTH", "RAFT.NODES")
+            ok(operator, "AUTH", DEFAULT)
+            expect(b"raft_applied_index:0\r" in operator.call("INFO", "raft"), "nothing is applied")
+            expect_equal(len(operator.call("RAFT.NODES")), 3, "RAFT.NODES")
+        node.kill9()
+        with open(os.path.join(node.dir, "users"), "ab") as file:
+            file.write(b"x")
+        expect("users is corrupt" in command(*node.command()[1:], exit_code=BAD_DIRECTORY), "a damaged copy")
+
+
+def the_host_ends_a_lock_out(options):
+    cluster = options.cluster
+    node = cluster.followers()[0]
+    expect_equal(node.call("ACL", "SETUSER", "admin", "off"), "OK", "the administrator locks itself out")
+    node.kill9()
+    node.extra += ["--recovery-password", RECOVERY, "--requirepass", LOCAL]
+    del node.connect
+    with plain(node.start().wait_port()) as operator:
+        fails(operator, "WRONGPASS", "AUTH", "admin", ADMIN)
+        fails(operator, "WRONGPASS", "AUTH", LOCAL)  # the replicated password overrides it
+        ok(operator, "AUTH", "recovery", RECOVERY)
+        eventually(PATIENCE, "SETUSER", lambda: operator.call("ACL", "SETUSER", "admin", "on") == "OK")
+    be_admin(cluster)
+    with plain(next(other for other in cluster.nodes if other is not node)) as elsewhere:
+        fails(elsewhere, "WRONGPASS", "AUTH", "recovery", RECOVERY)
+        ok(elsewhere, "AUTH", "admin", ADMIN)
+
+
+def requirepass_needs_no_feature_level(_options):
+    with Cluster(1, extra=["--max-feature-level", "2", "--requirepass", LOCAL], start=False) as cluster:
+        with plain(cluster.nodes[0].start().wait_port()) as client:
+            fails(client, "NOAUTH", "SET", "k", "v")
+            ok(client, "AUTH", LOCAL)
+            eventually(PATIENCE, "a write", lambda: client.call("SET", "k", "v") == "OK")
+            fails(client, "feature level 3", "ACL", "SETUSER", "app")
+
+
+def no_password_is_written(options):
+    for node in options.cluster.nodes:
+        shown = [node.call(*asked) for asked in [("INFO", "everything"), ("CONFIG", "GET", "*"), ("ACL", "LIST"),
+                                                 ("ACL", "LOG", 128), ("CLIENT", "LIST")]]
+        expect(MARK not in repr(shown), f"node {node.id} shows a password")
+    files = [os.path.join(folder, name) for folder, _, names in os.walk(options.cluster.folder) for name in names]
+    expect(any("segment" in path for path in files), f"no log among {files}")
+    for path in files:
+        try:
+            with open(path, "rb") as file:
+                expect(f"-{MARK}".encode() not in file.read(), f"{path} holds a password")
+        except FileNotFoundError:
+            pass  # purged or compacted meanwhile
+
+
+def main(options):
+    with Cluster(3, extra=FLAGS) as options.cluster:
+        run_cases(options, [a_change_binds_at_once, no_password_is_written, connections_are_closed_on_every_node,
+                            a_snapshot_brings_users, a_restore_brings_users, the_host_ends_a_lock_out,
+                            no_password_is_written])
+    run_cases(options, [a_crashed_node_is_closed_without_a_leader, requirepass_needs_no_feature_level])
+
+
+if __name__ == "__main__":
+    run(main)
