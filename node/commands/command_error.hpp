@@ -9,11 +9,15 @@
 
 namespace kiwi {
 
+// The state machine has a CommandError too, and the linker must not take one for the other.
+inline namespace subcommands {
 /// Why a subcommand ends early: one or more lines for standard error, and the exit code.
 struct CommandError {
   std::string text;
   int exit_code = kExitUsage;
 };
+}  // namespace subcommands
+
 template <class T>
 using CommandResult = tl::expected<T, CommandError>;
 
