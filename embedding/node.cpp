@@ -22,6 +22,7 @@ Node& Node::operator=(Node&& other) noexcept {
     stop();
     owner_ = std::move(other.owner_);
     api_ = std::move(other.api_);
+    machine_limitations_ = std::move(other.machine_limitations_);
     ended_ = std::move(other.ended_);
     stopping_ = std::move(other.stopping_);
   }

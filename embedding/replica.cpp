@@ -86,6 +86,10 @@ const ReplicaActor& EmbeddedReplica::actor() const { return impl_->parts.replica
 const NodeActor& EmbeddedReplica::owner() const { return impl_->parts.owner; }
 bool EmbeddedReplica::running() const { return impl_ && impl_->parts.node.running(); }
 
+const std::vector<std::string>& EmbeddedReplica::machine_limitations() const {
+  return impl_->parts.node.machine_limitations();
+}
+
 bool EmbeddedReplica::wait_until_ready(std::chrono::milliseconds limit) const {
   return impl_->parts.node.wait_until_ready(limit);
 }

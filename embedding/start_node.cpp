@@ -233,6 +233,7 @@ caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions
   auto& node = parts.node;
   const auto down = std::make_shared<std::promise<caf::error>>();
   node.ended_ = down->get_future().share();
+  node.machine_limitations_ = plan.opened.machine_limitations;
   node.api_ = connect_api(system, plan);
   parts.owner = spawn_node(system, std::move(plan));
   node.owner_ = caf::actor_cast<caf::actor>(parts.owner);

@@ -178,7 +178,8 @@ struct Applied {
 struct FlushState {
   static constexpr const char* name = "FlushState";
   CallStamp stamp;
-  auto fields() { return std::tie(stamp); }
+  bool has_peers = false;  // they may need what a purge removes
+  auto fields() { return std::tie(stamp, has_peers); }
 };
 struct StateFlushing {
   static constexpr const char* name = "StateFlushing";

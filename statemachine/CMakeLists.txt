@@ -15,6 +15,10 @@ kiwi_library(statemachine
     redis/digest.cpp
     redis/redis_machine_open.cpp
     redis/users_copy.cpp
+    simple/replicated_state.cpp
+    simple/simple_builder.cpp
+    simple/simple_state_machine.cpp
+    simple/snapshot_file.cpp
     transaction/key_event.cpp
     transaction/page.cpp
     transaction/transaction_effects.cpp
@@ -133,13 +137,13 @@ kiwi_library(statemachine
     engine/overlay.cpp
     redis/redis_machine.cpp
     redis/redis_machine_commands.cpp
-    redis/sessions.cpp
+    sessions.cpp
     redis/watches.cpp
     redis/redis_machine_prompt.cpp
     redis/redis_machine_snapshots.cpp
     redis/redis_machine_write.cpp
     transaction/transaction.cpp
-  LINK kiwi::messages kiwi::storage RocksDB::rocksdb-shared ISAL::isal LZF::lzf SLEEF::sleef OpenSSL::Crypto)
+  LINK kiwi::messages kiwi::storage RocksDB::rocksdb-shared ISAL::isal LZ4::lz4 LZF::lzf SLEEF::sleef OpenSSL::Crypto)
 # Lua's behaviour is part of the format, so it lies in the library itself.
 include(KiwiLua)
 kiwi_lua_object(lua_object)

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -19,15 +20,20 @@ struct MachineTraits {
   /// applied timestamp, the leader proposes clock entries in bulk.
   bool expires_in_slices = false;
   /// The reply to a proposal that must not reach the log, or nothing. Called on any thread. May be null.
-  std::optional<Reply> (*reject)(const Bytes& payload) = nullptr;
+  std::function<std::optional<Reply>(const Bytes& payload)> reject = nullptr;
   /// The feature level that must be active before this payload is proposed or asked. Called on any thread,
   /// and only while the newest level is not active. Null: the base level.
   std::uint16_t (*level_of)(const Bytes& payload) = nullptr;
-  /// Its payloads are ClientRequests, and it executes those with a SessionHeader at most once: writes may be
-  /// forwarded.
+  /// It executes a payload that begins with a SessionHeader at most once (statemachine/sessions.hpp): writes
+  /// may be forwarded.
   bool has_sessions = false;
   /// The users that a Redis port must follow (redis/users_copy.hpp). Null: it has none.
   std::shared_ptr<UsersCopy> users = {};
+  /// Its flush() makes the state durable, so the log stays bounded. One that does not say so is warned at
+  /// open.
+  bool persists_state = false;
+  /// Its install_snapshot() uses storage::begin_install, whose intent makes Kiwi's own record unnecessary.
+  bool writes_install_intent = false;
 };
 
 }  // namespace kiwi

@@ -1,11 +1,18 @@
 #pragma once
 
-// What a replicated state machine is, for Kiwi's own Redis machine and for those that applications bring.
-// The operations are the source design's: applied state, apply, get snapshot builder, begin receiving,
-// install, get current snapshot.
+// What a replicated state machine is, for Kiwi's own Redis machine and for those of applications that keep
+// their own files. One that fits into memory needs only kiwi/simple_machine.hpp.
 //
-// Owner: the state machine actor; all calls come one after the other, on its thread, but for what
-// apply_at_once() says.
+//   at open               traits, applied_state, get_snapshot_builder; finish_install after a crash in an
+//   install running               apply, query before a purge        request_flush and durable_applied, or
+//   else flush a member lags         get_current_snapshot, then the builder's link_current_snapshot or
+//   build_snapshot this member lags      the builder's accepts, begin_receiving_snapshot, the builder's
+//   check_received,
+//                         install_snapshot, finish_install
+//   at a shutdown         flush
+//
+// Calls come one after the other: at open on the thread that opens, later on that of the state machine actor,
+// but for what apply_at_once() says. None may throw.
 // Determinism is the implementer's duty: the same entries must give the same state and replies on every node.
 
 #include <cstdint>
@@ -82,16 +89,22 @@ struct AnsweredAtOnce {
   Index applied;
 };
 
-/// Builds a snapshot of the state without holding up apply. Owned and run by the snapshot builder actor.
+/// Builds a snapshot of the state. Owned and run by the snapshot builder actor, on another thread than apply.
 /// A machine that fails is destroyed while its builder may be at work: what both use they must own together.
 class SnapshotBuilder {
  public:
   virtual ~SnapshotBuilder() = default;
   /// Of the state as of some moment between the call and its end, in a new folder below `parent`, which is on
-  /// the same file system as the data; named by the snapshot's id. Everything in it is synced.
+  /// the same file system as the data; named by the snapshot's id. Everything in it is synced. It holds at
+  /// least one file and no folders. Names of files consist of letters, digits, '.', '-' and '_', and do not
+  /// begin with
+  /// '.' or end in ".part", ".have" or ".tmp". Kiwi removes the folder.
   virtual Result<SnapshotManifest> build_snapshot(const std::string& parent) = 0;
+  /// The same for the snapshot that StateMachine::get_current_snapshot() has named, or a later one. After an
+  /// error build_snapshot() is called.
+  virtual Result<SnapshotManifest> link_current_snapshot(const std::string& parent);
   /// The files of the state as it lies on disk now, for a receiver that looks for what it has already: hard
-  /// links in `folder` (made anew), with their checksums.
+  /// links in `folder` (made anew), with their checksums. None is a valid answer.
   virtual Result<std::vector<SnapshotFile>> link_current_files(const std::string& folder) = 0;
 
   /// Whether this machine could install it, before anything of it is fetched. Mismatch: another format.
@@ -133,7 +146,7 @@ class StateMachine {
   /// more than some microseconds an entry. Else nothing, and nothing has changed: then the owner is asked.
   /// Also nothing instead of an error. Unlike all else these may be called by one other thread than the
   /// owner's, and only while the owner answers no call (actors/state_machine/prompt_machine_actor.hpp);
-  /// background_work() and scrub() may run meanwhile.
+  /// background_work(), scrub(), get_current_snapshot() and begin_receiving_snapshot() may run meanwhile.
   virtual std::optional<AppliedAtOnce> apply_at_once(const std::vector<Entry>& entries) {
     static_cast<void>(entries);
     return std::nullopt;
@@ -143,14 +156,18 @@ class StateMachine {
     return std::nullopt;
   }
 
-  /// Makes everything applied so far survive a crash. Called at a graceful shutdown.
+  /// Makes everything applied so far survive a crash, and says up to where the state would: the log is purged
+  /// no further. Called at a graceful shutdown, and before a purge unless request_flush() is implemented. For
+  /// a machine without snapshots that is only while the cluster has no other member, which might need the
+  /// log.
   virtual Result<Index> flush() = 0;
 
-  /// What a crash right now would come back to. The log may be purged up to there.
+  /// What a crash right now would come back to; asked after each apply(). The log may be purged up to there.
   virtual Index durable_applied() { return {}; }
-  /// Asks for what is applied now to become durable soon, without waiting. At most one such job at a time. It
-  /// may have to be asked again: what is applied is perhaps to be written by work_aside() first.
-  virtual Result<void> request_flush() { return {}; }
+  /// Called before a purge, so that apply() need not wait for flush(): asks for what is applied now to become
+  /// durable soon. At most one such job at a time. It may have to be asked again: what is applied is perhaps
+  /// to be written by work_aside() first. StorageKind::unsupported, the default: flush() is called.
+  virtual Result<void> request_flush();
 
   /// A bounded slice of background work (digests, clean-up). True: there is more to do.
   virtual Result<bool> background_work() { return false; }
@@ -173,16 +190,28 @@ class StateMachine {
   virtual Result<std::optional<StateDigest>> digest_now() { return std::nullopt; }
   virtual StateStats stats() const { return {}; }
 
-  // Snapshots. A machine that does not offer them answers StorageKind::unsupported.
+  /// Called at open, more than once. StorageKind::unsupported, the default: the machine has no snapshots,
+  /// none of the calls below comes, and a member that needs purged entries can never catch up.
   virtual Result<std::unique_ptr<SnapshotBuilder>> get_snapshot_builder();
-  /// A folder to receive the files of a snapshot into, below DIR/snapshots/incoming.
+  /// The newest snapshot that the machine keeps, if any. Called when a member needs one and Kiwi has none on
+  /// offer. If it is recent enough, the builder links it and builds none.
+  virtual Result<std::optional<SnapshotMeta>> get_current_snapshot() { return std::nullopt; }
+  /// Called before each transfer begins. An error refuses the snapshot for now. Gives the folder in which
+  /// install_snapshot() finds the files: one directly below DIR/snapshots/incoming. Any other answer, and
+  /// StorageKind::unsupported, leave the choice to Kiwi.
   virtual Result<std::string> begin_receiving_snapshot(const SnapshotMeta& meta);
-  /// Steps 2 and 3 of the install in docs/architecture.md: the intent, then the swap. After an error the
-  /// machine is finished and the node stops; its next start finishes the install or finds the old state.
+  /// Replaces the state by the verified and synced files in `folder`, which it may move away. Afterwards
+  /// applied_state() is that of `meta`. A crash must leave the old state or the new one: by a rename of the
+  /// machine's own, or by begin_install and swap_data of storage/snapshot/snapshot_install.hpp. At the next
+  /// open Kiwi sees which it is, and brings the log in line. After an error the node stops.
   virtual Result<void> install_snapshot(const SnapshotMeta& meta, const std::string& folder);
-  /// Step 5: the log follows the new state durably; the intent and the old state go.
-  virtual Result<void> finish_install();
-  virtual Result<std::optional<SnapshotMeta>> get_current_snapshot();
+  /// The log follows the new state durably, so the old one can go; Kiwi removes `folder` next. After a crash
+  /// it is called at the next open, perhaps for the second time. A machine that used begin_install calls
+  /// storage::finish_install here.
+  virtual Result<void> finish_install() { return {}; }
 };
+
+/// What the machine lacks to keep the log bounded and to catch up any member, in sentences; usually nothing.
+std::vector<std::string> limitations_of(StateMachine& machine);
 
 }  // namespace kiwi

@@ -42,6 +42,8 @@ Replica spawn_replica(caf::actor_system& system, OpenedReplica opened, ReplicaOp
   options.raft.extra_backlog_bytes = options.extra_follower_ms == 0 ? 0 : kExtraBacklogBytes;
   for (const auto& note : opened.notes)
     options.log->warn("event=replica_opened node={} note=\"{}\"", options.id.value, note);
+  for (const auto& limitation : opened.machine_limitations)
+    options.log->warn("event=state_machine_limited node={} note=\"{}\"", options.id.value, limitation);
   Replica r;
   auto builder = opened.machine->get_snapshot_builder();
   const auto log = std::make_shared<OpenLog>(std::move(opened.log), std::move(opened.directory));
@@ -49,13 +51,15 @@ Replica spawn_replica(caf::actor_system& system, OpenedReplica opened, ReplicaOp
   if (options.prompt_log)
     r.log_store = spawn_prompt_log(system, options.place, r.log_store, log, epoch, options.stages);
   const std::shared_ptr<StateMachine> machine = std::move(opened.machine);
-  r.state_machine = spawn_state_machine(system, mode, machine, epoch, options.scrub_bytes_per_second,
-                                        options.on_background_thread);
+  const auto owner = spawn_state_machine(system, mode, machine, epoch, options.scrub_bytes_per_second,
+                                         options.on_background_thread, {opened.env, opened.dir});
+  r.state_machine = owner;
   if (options.prompt_machine)
     r.state_machine = spawn_prompt_machine(system, options.place, r.state_machine, machine, epoch);
   SnapshotBuilderOptions snapshots;
   snapshots.dir = opened.dir + "/snapshots";
   snapshots.env = opened.env;
+  snapshots.machine = owner;
   snapshots.rate = options.snapshot_bytes_per_second;
   snapshots.log = options.log;
   snapshots.on_background_thread = options.on_background_thread;

@@ -92,6 +92,15 @@ Result<void> choose_address(const OpenOptions& o, OpenedReplica& opened) {
   return {};
 }
 
+void follow_snapshot(const SnapshotMeta& meta, OpenedReplica& opened, storage::LogStoreOptions& log) {
+  if (!KIWI_MUTANT(install_log_kept))
+    log.installed = meta.last_log_id;
+  log.installed_membership_id = meta.membership_id;
+  log.installed_membership = meta.membership;
+  opened.notes.push_back("finished the install of snapshot " + meta.snapshot_id +
+                         ", which ended before it was done");
+}
+
 /// Steps 3 and 4 of an install that a crash interrupted; 5 comes when both databases are open.
 Result<void> resume_install(const OpenOptions& o, OpenedReplica& opened, storage::LogStoreOptions& log) {
   auto pending = storage::pending_install(o.env, o.dir);
@@ -103,13 +112,20 @@ Result<void> resume_install(const OpenOptions& o, OpenedReplica& opened, storage
   KIWI_MARK("install.resumed");
   if (auto swapped = storage::swap_data(o.env, o.dir, meta); !swapped)
     return swapped;
-  if (!KIWI_MUTANT(install_log_kept))
-    log.installed = meta.last_log_id;
-  log.installed_membership_id = meta.membership_id;
-  log.installed_membership = meta.membership;
-  opened.notes.push_back("finished the install of snapshot " + meta.snapshot_id +
-                         ", which ended before it was done");
+  follow_snapshot(meta, opened, log);
   return {};
+}
+
+/// Step 5. `attempt`: as storage::install_attempt gave it.
+Result<void> conclude_install(const OpenOptions& o, StateMachine& machine,
+                              const std::optional<SnapshotMeta>& attempt) {
+  auto finished = storage::finish_install(o.env, o.dir);
+  if (!finished || !attempt)
+    return finished;
+  const bool installed = machine.applied_state().applied == attempt->last_log_id;
+  if (installed)
+    finished = machine.finish_install();
+  return finished.and_then([&] { return storage::end_install_attempt(o.env, o.dir, installed); });
 }
 
 /// Neither the log nor another voter could make the data again.
@@ -187,13 +203,20 @@ Result<OpenedReplica> open_replica(const OpenOptions& o) {
   if (!pending)
     return tl::unexpected(pending.error());
 
+  const auto attempt = storage::install_attempt(o.env, o.dir);
+  if (!attempt)
+    return tl::unexpected(attempt.error());
+
   // The data first: what it applied durably is what the log must reach (rule 5).
   const bool had_data = storage::has_data(o.env, o.dir);
   auto machine = o.make_machine(o.dir + "/data", Membership{});
   storage::Recovered recovered;
   Result<std::unique_ptr<storage::LogStore>> store;
   if (machine) {
-    log.durable_applied = (*machine)->applied_state().applied.index;
+    const auto reached = (*machine)->applied_state().applied;
+    log.durable_applied = reached.index;
+    if (*attempt && (*attempt)->last_log_id == reached && !log.installed.index)
+      follow_snapshot(**attempt, opened, log);
     store = storage::LogStore::open(log, recovered);
   } else if (machine.error().kind == StorageKind::corruption && !opened.created) {
     // How far the log must reach cannot be known then; that it is whole otherwise is seen before the data is
@@ -220,8 +243,9 @@ Result<OpenedReplica> open_replica(const OpenOptions& o) {
     opened.notes.push_back((had_data ? "" : o.dir + "/data is missing; ") +
                            std::string("the log begins at ") + to_string(recovered.purged.index + 1) +
                            ", so this node applies nothing before it has a snapshot from its peers");
-  if (auto finished = storage::finish_install(o.env, o.dir); !finished)
+  if (auto finished = conclude_install(o, *opened.machine, *attempt); !finished)
     return tl::unexpected(finished.error());
+  opened.machine_limitations = limitations_of(*opened.machine);
   opened.log = std::move(*store);
   if (auto checked = check_flags(o, recovered.identity, opened.notes); !checked)
     return tl::unexpected(checked.error());

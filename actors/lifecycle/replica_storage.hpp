@@ -55,7 +55,8 @@ struct OpenedReplica {
   /// What happened that an operator should know of, for the log: an install that was finished, a data
   /// database that was set aside. Usually empty.
   std::vector<std::string> notes;
-  std::uint64_t torn_bytes = 0;  // cut from the log's end
+  std::uint64_t torn_bytes = 0;                       // cut from the log's end
+  std::vector<std::string> machine_limitations = {};  // see limitations_of()
 };
 
 /// Makes the directory at first start, opens it later. An install of a snapshot that a crash interrupted is

@@ -140,7 +140,7 @@ void RaftState::receive_ended(const std::string& snapshot_id) {
 void RaftState::flush_state() {
   if (std::exchange(flushing, true))
     return;
-  self->request(storage, caf::infinite, FlushState{})
+  self->request(storage, caf::infinite, FlushState{{}, core->membership().members.size() > 1})
       .then(
           [this](const StateFlushing& m) {
             flushing = KIWI_MUTANT(flush_trigger_lost);

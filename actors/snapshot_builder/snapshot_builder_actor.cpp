@@ -71,11 +71,32 @@ caf::result<SnapshotManifest> SnapshotBuilderState::build(const BuildSnapshot& c
   if (ready)
     return to_caf_error(refusal(StorageVerb::write, StorageKind::unavailable,
                                 "a received snapshot is being installed: nothing is built meanwhile"));
+  if (!options.machine || sender->newest() != nullptr)
+    return link_or_build(call, Index());
+  auto promise = self->make_response_promise<SnapshotManifest>();
+  // Awaited, so that what was checked above still holds.
+  self->request(options.machine, caf::infinite, CurrentSnapshotRequest{})
+      .await(
+          [this, promise, call](Index current) mutable {
+            if (auto manifest = link_or_build(call, current))
+              promise.deliver(std::move(*manifest));
+            else
+              promise.deliver(std::move(manifest.error()));
+          },
+          [promise](const caf::error& error) mutable { promise.deliver(error); });
+  return promise;
+}
+
+caf::expected<SnapshotManifest> SnapshotBuilderState::link_or_build(const BuildSnapshot& call,
+                                                                    Index current) {
   const auto before = now_ms();
   const auto parent = options.dir + "/built";
-  auto made = files->make_folder(parent);
-  auto manifest =
-      made ? builder->build_snapshot(parent) : Result<SnapshotManifest>(tl::unexpected(made.error()));
+  auto manifest = files->make_folder(parent).and_then([&] {
+    if (current && current >= call.at_least)
+      if (auto linked = builder->link_current_snapshot(parent))
+        return linked;
+    return builder->build_snapshot(parent);
+  });
   if (!manifest) {
     ++counts.build_failures;
     options.log->warn("event=snapshot_build_failed at_least={} error=\"{}\"", call.at_least.value,
@@ -128,19 +149,37 @@ caf::result<SnapshotReceived> SnapshotBuilderState::receive(const ReceiveSnapsho
   auto promise = asker;
   if (same) {
     receiver->redirect(call.from);
-  } else {
-    receiver->give_up();
-    receiver->begin(call.from, call.manifest);
-    leftovers = false;
-    began_ms = now_ms();
-    told = {};
-    untold_ms = 0;
-    options.log->info("event=snapshot_receiving id={} node={} index={} files={} bytes={}", id,
-                      call.from.value, call.manifest.meta.last_log_id.index.value, call.manifest.files.size(),
-                      call.manifest.bytes());
+    after();
+    return promise;
   }
-  after();
+  receiver->give_up();
+  if (!options.machine) {
+    begin_transfer(call);
+    return promise;
+  }
+  self->request(options.machine, caf::infinite, BeginReceiving{call.manifest.meta})
+      .await([this, call](caf::ok_atom) { begin_transfer(call); },
+             [this](const caf::error& refused) {
+               const auto error = storage_error_of(refused, StorageSubject::snapshot, StorageVerb::open);
+               answer_receive(error);
+               leftovers = true;
+               if (error.kind == StorageKind::no_space)
+                 remove_incoming("no_space");
+               after();
+             });
   return promise;
+}
+
+void SnapshotBuilderState::begin_transfer(const ReceiveSnapshot& call) {
+  receiver->begin(call.from, call.manifest);
+  leftovers = false;
+  began_ms = now_ms();
+  told = {};
+  untold_ms = 0;
+  options.log->info("event=snapshot_receiving id={} node={} index={} files={} bytes={}", receiver->id(),
+                    call.from.value, call.manifest.meta.last_log_id.index.value, call.manifest.files.size(),
+                    call.manifest.bytes());
+  after();
 }
 
 void SnapshotBuilderState::conclude(Result<void> outcome) {

@@ -18,6 +18,7 @@
 #include "actors/runtime/spawn_mode.hpp"
 #include "actors/snapshot_builder/snapshot_receiver.hpp"
 #include "actors/snapshot_builder/snapshot_sender.hpp"
+#include "actors/state_machine/snapshot_host.hpp"
 
 namespace rocksdb {
 class Env;
@@ -39,6 +40,7 @@ struct SnapshotBuilderOptions {
   std::uint64_t keep_incoming_ms = 3'600'000;
   std::shared_ptr<spdlog::logger> log;  // null: silent
   OnBackgroundThread on_background_thread;
+  SnapshotHost machine = {};  // null: it is asked nothing
 };
 
 using PaceAtom = caf::atom_constant<caf::atom("pace")>;
@@ -66,6 +68,9 @@ struct SnapshotBuilderState {
   void go_on();
   void stop(const caf::error& reason);
 
+  /// `current`: up to where the snapshot that the machine keeps goes.
+  caf::expected<SnapshotManifest> link_or_build(const BuildSnapshot& call, Index current);
+  void begin_transfer(const ReceiveSnapshot& call);
   /// Says and arms what the last message made necessary; the end of every handler.
   void after();
   void conclude(Result<void> outcome);

@@ -9,6 +9,9 @@
 #include "messages/assert.hpp"
 #include "messages/fault_points.hpp"
 #include "messages/limits.hpp"
+#include "storage/fs/real_env.hpp"
+#include "storage/snapshot/in_place.hpp"
+#include "storage/snapshot/snapshot_install.hpp"
 
 namespace kiwi {
 
@@ -74,7 +77,7 @@ caf::result<Applied> StateMachineState::apply(ApplyBatch& batch) {
                  now.stamp_ms,
                  std::move(result->replies),
                  result->next_deadline_ms,
-                 machine->durable_applied(),
+                 durable(),
                  std::move(answers),
                  std::move(result->effects)};
 }
@@ -87,16 +90,58 @@ void StateMachineState::leave_aside() {
 caf::result<StateFlushing> StateMachineState::flush(const FlushState& call) {
   if (call.stamp.epoch != epoch)
     return other_epoch(StorageVerb::write);
-  if (auto asked = machine->request_flush(); !asked)
+  auto asked = machine->request_flush();
+  if (!asked && asked.error().kind == StorageKind::unsupported) {
+    // Without snapshots the log is all that can catch a member up.
+    const bool may_purge = !call.has_peers || has_snapshots;
+    asked = may_purge ? machine->flush().map([this](Index index) { flushed = index; }) : Result<void>{};
+  }
+  if (!asked)
     return to_caf_error(asked.error());
   leave_aside();
-  return StateFlushing{call.stamp, machine->durable_applied()};
+  return StateFlushing{call.stamp, durable()};
+}
+
+Index StateMachineState::current_snapshot() const {
+  // After an error a snapshot is built, which reports what is wrong.
+  const auto current = machine->get_current_snapshot().value_or(std::nullopt);
+  return current ? current->last_log_id.index : Index();
+}
+
+caf::result<caf::ok_atom> StateMachineState::begin_receiving(const SnapshotMeta& meta) {
+  const auto folder = machine->begin_receiving_snapshot(meta);
+  if (!folder && folder.error().kind != StorageKind::unsupported)
+    return to_caf_error(folder.error());
+  wanted_folder = folder.value_or("");
+  return caf::ok_atom_v;
+}
+
+Result<std::string> StateMachineState::prepare_install(const InstallSnapshot& call) const {
+  if (!records_installs())
+    return call.folder;
+  const auto& [env, dir] = directory;
+  if (auto recorded = storage::record_install_attempt(env, dir, call.meta); !recorded)
+    return tl::unexpected(recorded.error());
+  // It is emptied first, so it must not be the machine's data.
+  const auto leaf = wanted_folder.substr(wanted_folder.rfind('/') + 1);
+  if (wanted_folder == call.folder || wanted_folder != storage::incoming_folder(dir, leaf) || leaf.empty() ||
+      leaf.starts_with('.'))
+    return call.folder;
+  return storage::replace_files(storage::env_or_real(env), wanted_folder, call.folder).map([this] {
+    return wanted_folder;
+  });
 }
 
 caf::result<SnapshotInstalled> StateMachineState::install(const InstallSnapshot& call) {
   if (call.stamp.epoch != epoch)
     return other_epoch(StorageVerb::write);
-  if (auto done = machine->install_snapshot(call.meta, call.folder); !done) {
+  auto done = prepare_install(call).and_then(
+      [&](const std::string& folder) { return machine->install_snapshot(call.meta, folder); });
+  if (done && machine->applied_state().applied != call.meta.last_log_id)
+    done = tl::unexpected(StorageError{
+        StorageSubject::snapshot, StorageVerb::write, StorageKind::invalid_request,
+        "after install_snapshot(), applied_state() is not that of snapshot " + call.meta.snapshot_id});
+  if (!done) {
     auto error = to_caf_error(done.error());
     self->quit(error);
     return error;
@@ -107,7 +152,10 @@ caf::result<SnapshotInstalled> StateMachineState::install(const InstallSnapshot&
 caf::result<Index> StateMachineState::finish_install(const FinishInstall& call) {
   if (call.stamp.epoch != epoch)
     return other_epoch(StorageVerb::write);
-  if (auto done = machine->finish_install(); !done)
+  auto done = machine->finish_install();
+  if (done && records_installs())
+    done = storage::end_install_attempt(directory.env, directory.dir, true);
+  if (!done)
     return to_caf_error(done.error());
   return machine->applied_state().applied.index;
 }
@@ -169,8 +217,8 @@ void StateMachineState::scrub() {
 
 void StateMachineState::stop(const caf::error& reason) {
   const bool in_order = !reason || reason == caf::exit_reason::user_shutdown;
-  if (auto flushed = machine->flush(); !flushed && in_order)
-    self->quit(to_caf_error(flushed.error()));
+  if (auto done = machine->flush(); !done && in_order)
+    self->quit(to_caf_error(done.error()));
   else
     self->quit(reason);
 }
@@ -188,12 +236,15 @@ AsideActor::behavior_type aside_worker(AsideActor::stateful_pointer<Aside> self,
 
 StateMachineImpl::behavior_type state_machine(StateMachineState::Self self,
                                               const std::shared_ptr<std::shared_ptr<StateMachine>>& machine,
-                                              std::uint64_t epoch, ScrubPace pace, const AsideActor& aside) {
+                                              std::uint64_t epoch, ScrubPace pace, const AsideActor& aside,
+                                              const ReplicaDirectory& directory, bool has_snapshots) {
   name_own_thread(*self, "kiwi.machine");
   auto* state = &self->state;
   state->machine = std::move(*machine);  // nobody else keeps it open
   state->epoch = epoch;
   state->aside = aside;
+  state->directory = directory;
+  state->has_snapshots = has_snapshots;
   self->monitor(aside);
   self->set_down_handler([state](const caf::down_msg& m) { state->stop(m.reason); });
   self->attach_functor([aside] { caf::anon_send_exit(aside, caf::exit_reason::user_shutdown); });
@@ -214,21 +265,26 @@ StateMachineImpl::behavior_type state_machine(StateMachineState::Self self,
       [state](const StatsRequest&) { return state->machine->stats(); },
       [state](caf::tick_atom) { state->background(); },
       [state](const ScrubSlice&) { state->scrub(); },
+      [state](const CurrentSnapshotRequest&) { return state->current_snapshot(); },
+      [state](const BeginReceiving& m) { return state->begin_receiving(m.meta); },
   };
 }
 }  // namespace
 
-StateMachineActor spawn_state_machine(caf::actor_system& system, SpawnMode mode,
-                                      std::shared_ptr<StateMachine> machine, std::uint64_t epoch,
-                                      std::uint64_t scrub_bytes_per_second,
-                                      const OnBackgroundThread& on_background_thread) {
+StateMachineImpl spawn_state_machine(caf::actor_system& system, SpawnMode mode,
+                                     std::shared_ptr<StateMachine> machine, std::uint64_t epoch,
+                                     std::uint64_t scrub_bytes_per_second,
+                                     const OnBackgroundThread& on_background_thread,
+                                     const ReplicaDirectory& directory) {
+  const bool has_snapshots = machine->get_snapshot_builder().has_value();
   const ScrubPace pace(scrub_bytes_per_second);
   auto box = std::make_shared<std::shared_ptr<StateMachine>>(std::move(machine));
   if (mode == SpawnMode::own_thread)
     return system.spawn<caf::detached>(state_machine, std::move(box), epoch, pace,
-                                       system.spawn<caf::detached>(aside_worker, on_background_thread));
+                                       system.spawn<caf::detached>(aside_worker, on_background_thread),
+                                       directory, has_snapshots);
   return system.spawn(state_machine, std::move(box), epoch, pace,
-                      system.spawn(aside_worker, on_background_thread));
+                      system.spawn(aside_worker, on_background_thread), directory, has_snapshots);
 }
 
 }  // namespace kiwi

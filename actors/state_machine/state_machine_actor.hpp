@@ -3,17 +3,29 @@
 // Owns the data database of one replica: apply and queries come one after the other, in the order in which
 // the adaptor sent them. That order is what makes a read see its connection's earlier writes only (rule 13).
 
+#include <algorithm>
 #include <memory>
+#include <string>
 
 #include "actors/interfaces.hpp"
 #include "actors/runtime/scrub_pace.hpp"
 #include "actors/runtime/spawn_mode.hpp"
+#include "actors/state_machine/snapshot_host.hpp"
 #include "statemachine/state_machine.hpp"
+
+namespace rocksdb {
+class Env;
+}
 
 namespace kiwi {
 
-using StateMachineImpl =
-    StateMachineActor::extend<caf::reacts_to<caf::tick_atom>, caf::reacts_to<ScrubSlice>>;
+using StateMachineImpl = StateMachineActor::extend<caf::reacts_to<caf::tick_atom>,
+                                                   caf::reacts_to<ScrubSlice>>::extend_with<SnapshotHost>;
+
+struct ReplicaDirectory {
+  rocksdb::Env* env = nullptr;  // null: the system's
+  std::string dir;              // DIR; empty: installs are not recorded
+};
 
 struct StateMachineState {
   using Self = StateMachineImpl::stateful_pointer<StateMachineState>;
@@ -30,6 +42,13 @@ struct StateMachineState {
   caf::result<StateFlushing> flush(const FlushState& call);
   caf::result<SnapshotInstalled> install(const InstallSnapshot& call);
   caf::result<Index> finish_install(const FinishInstall& call);
+  Index current_snapshot() const;
+  caf::result<caf::ok_atom> begin_receiving(const SnapshotMeta& meta);
+  /// Records the attempt and moves the files to where the machine wants them. Gives that folder.
+  Result<std::string> prepare_install(const InstallSnapshot& call) const;
+  bool records_installs() const { return !directory.dir.empty() && !machine->traits().writes_install_intent; }
+  /// What a crash would come back to.
+  Index durable() const { return std::max(flushed, machine->durable_applied()); }
   /// Gives away what the machine need not do itself.
   void leave_aside();
   /// One slice of background work; comes back by a message to itself, so that applies go in between.
@@ -42,6 +61,10 @@ struct StateMachineState {
   Self self;
   std::shared_ptr<StateMachine> machine;  // others hold it for a call at most
   std::uint64_t epoch = 0;
+  ReplicaDirectory directory;
+  bool has_snapshots = false;
+  Index flushed;              // what flush() said last
+  std::string wanted_folder;  // what begin_receiving_snapshot() said last
   ScrubPace pace;
   AsideActor aside;
   std::uint64_t reply_bytes = 0;  // of the last StateQueryBatch, with those that it continued
@@ -50,9 +73,10 @@ struct StateMachineState {
 
 /// What the machine has to do aside (StateMachine::work_aside) gets an actor of its own; with own_thread on
 /// another thread.
-StateMachineActor spawn_state_machine(caf::actor_system& system, SpawnMode mode,
-                                      std::shared_ptr<StateMachine> machine, std::uint64_t epoch,
-                                      std::uint64_t scrub_bytes_per_second = 0,
-                                      const OnBackgroundThread& on_background_thread = {});
+StateMachineImpl spawn_state_machine(caf::actor_system& system, SpawnMode mode,
+                                     std::shared_ptr<StateMachine> machine, std::uint64_t epoch,
+                                     std::uint64_t scrub_bytes_per_second = 0,
+                                     const OnBackgroundThread& on_background_thread = {},
+                                     const ReplicaDirectory& directory = {});
 
 }  // namespace kiwi

@@ -43,8 +43,10 @@
 #include <chrono>
 #include <future>
 #include <memory>
+#include <string>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "kiwi/cluster.hpp"
 #include "kiwi/errors.hpp"
@@ -94,6 +96,8 @@ class Node {
   /// or the node has ended.
   bool wait_until_ready(std::chrono::milliseconds limit) const;
   bool running() const;
+  /// What an own state machine lacks to keep the log bounded and to catch up any member. It is logged too.
+  const std::vector<std::string>& machine_limitations() const { return machine_limitations_; }
 
   /// Begins a graceful shutdown, and returns at once: a leader transfers leadership, the ports close, what
   /// waits is answered, the state is flushed.
@@ -108,6 +112,7 @@ class Node {
 
   caf::actor owner_;
   NodeApi api_;
+  std::vector<std::string> machine_limitations_;
   std::shared_future<caf::error> ended_;
   std::unique_ptr<std::atomic<bool>> stopping_ = std::make_unique<std::atomic<bool>>();
 };

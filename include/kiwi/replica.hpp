@@ -120,6 +120,8 @@ class EmbeddedReplica {
   /// `limit`, or the replica has ended.
   bool wait_until_ready(std::chrono::milliseconds limit) const;
   bool running() const;
+  /// What an own state machine lacks to keep the log bounded and to catch up any member. It is logged too.
+  const std::vector<std::string>& machine_limitations() const;
 
   /// Stops in order: first the ports, then Raft (what waits is answered), the log last. When it returns, all
   /// threads and files of the replica are closed, and the directory can be opened again. No error: it stopped

@@ -59,7 +59,7 @@ LIBRARIES = {
 # A subfolder includes only itself, those before it in its list, and the files at the top of its part.
 LAYERS = {
     "storage": ["fs", "snapshot", "db", "log", "testing"],
-    "statemachine": ["engine", "transaction", "types", "scripting", "commands", "redis", "backup"],
+    "statemachine": ["engine", "transaction", "types", "scripting", "commands", "redis", "simple", "backup"],
     "statemachine/commands": ["common", "acl", "strings", "bitmaps", "hyperloglog", "hashes", "lists", "sets", "sorted_sets",
                               "geo", "streams", "dump", "keys", "scripting"],
     "actors": ["runtime", "net", "log_store", "state_machine", "snapshot_builder", "peers", "clients", "raft_core",

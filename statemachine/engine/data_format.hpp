@@ -12,7 +12,7 @@
 //   'c'    'c' be64(keyspace) be64(version) be64(page) a page of a collection (transaction/page.hpp)
 //   's'    's' "format"                                magic "kiwi-data", le32(format version)
 //          's' "membership"                            messages/codec.hpp: encode_membership
-//          's' "open_sessions"                         redis/sessions.hpp; no row if there is none
+//          's' "open_sessions"                         ../sessions.hpp; no row if there is none
 //          's' "open_watches"                          redis/watches.hpp; likewise
 //          's' "state"                                 the SystemState, drawn below
 //

@@ -117,7 +117,9 @@ MachineTraits RedisMachine::traits() const {
           .reject = reject_unknown,
           .level_of = level_of_payload,
           .has_sessions = true,
-          .users = impl_->users_copy};
+          .users = impl_->users_copy,
+          .persists_state = true,
+          .writes_install_intent = true};
 }
 
 AppliedState RedisMachine::applied_state() const {

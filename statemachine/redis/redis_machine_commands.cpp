@@ -84,13 +84,8 @@ void RedisMachine::Impl::conclude(const Access& access, Reply& reply) {
 }
 
 bool RedisMachine::Impl::admit(const Entry& entry, const SessionHeader& header) {
-  const auto verdict = sessions.admit(header, entry.id.index);
   sessions_changed = true;
-  if (verdict == Sessions::Verdict::skip || verdict == Sessions::Verdict::session_ended) {
-    KIWI_MARK("forward.skipped");
-    effects.skipped.push_back({entry.id.index, verdict == Sessions::Verdict::session_ended});
-  }
-  return verdict == Sessions::Verdict::execute;
+  return sessions.admit(header, entry.id.index, effects);
 }
 
 Reply RedisMachine::Impl::apply_command(const Entry& entry, const ClientRequest& request) {

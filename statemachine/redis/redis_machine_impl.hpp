@@ -17,9 +17,9 @@
 #include "statemachine/engine/write_back.hpp"
 #include "statemachine/redis/digest.hpp"
 #include "statemachine/redis/redis_machine.hpp"
-#include "statemachine/redis/sessions.hpp"
 #include "statemachine/redis/users_copy.hpp"
 #include "statemachine/redis/watches.hpp"
+#include "statemachine/sessions.hpp"
 #include "statemachine/transaction/transaction.hpp"
 
 namespace kiwi {

@@ -19,6 +19,7 @@ namespace kiwi::storage {
 namespace {
 
 constexpr std::string_view kIntentFile = "INSTALL";
+constexpr std::string_view kAttemptFile = "INSTALLING";
 constexpr Doing kInstalling{StorageSubject::snapshot, StorageVerb::write, StorageOutcome::unknown};
 constexpr Doing kLooking{StorageSubject::snapshot, StorageVerb::open, StorageOutcome::not_written};
 
@@ -40,14 +41,33 @@ Result<bool> is_there(rocksdb::Env& env, const std::string& path) {
   return status.ok();
 }
 
-bool is_numbered(std::string_view name, std::string_view prefix) {
-  return name.starts_with(prefix) && name.size() > prefix.size() &&
-         name.find_first_not_of("0123456789", prefix.size()) == std::string_view::npos;
+/// The manifest of a snapshot admits none of these names.
+bool is_receivers_file(std::string_view name) {
+  return name == kSnapshotManifestName || name.ends_with(".part") || name.ends_with(".have") ||
+         name.ends_with(".tmp");
 }
 
-bool is_database_file(std::string_view name) {
-  return name == "CURRENT" || name == "IDENTITY" || name.ends_with(".sst") || name.ends_with(".log") ||
-         is_numbered(name, "MANIFEST-") || is_numbered(name, "OPTIONS-");
+Result<std::optional<SnapshotMeta>> read_intent(rocksdb::Env& env, const std::string& dir,
+                                                std::string_view name) {
+  const auto path = snapshots_folder(dir) + "/" + std::string(name);
+  const auto there = is_there(env, path);
+  if (!there) {
+    return tl::unexpected(there.error());
+  }
+  if (!*there) {
+    return std::nullopt;
+  }
+  std::string bytes;
+  if (auto status = rocksdb::ReadFileToString(&env, path, &bytes); !status.ok()) {
+    return tl::unexpected(to_error(status, kLooking, path));
+  }
+  auto meta = decode_snapshot_meta(bytes);
+  if (!meta) {
+    return tl::unexpected(
+        make_error(kLooking, StorageKind::corruption,
+                   path + " is damaged, so it cannot be told which state counts: " + meta.error().what));
+  }
+  return std::optional(std::move(*meta));
 }
 
 Result<void> remove_old(rocksdb::Env& env, const std::string& dir) {
@@ -70,27 +90,23 @@ Result<void> remove_old(rocksdb::Env& env, const std::string& dir) {
   return checked(sync_dir(env, dir), dir);
 }
 
-/// Leaves the files of the database only, and the folder durable as it is then.
+/// Leaves the files of the snapshot only, and the folder durable as it is then.
 Result<void> clear_own_files(rocksdb::Env& env, const std::string& folder) {
   const auto files = snapshot_files(&env);
   const auto names = files->list(folder);
   if (!names) {
     return tl::unexpected(names.error());
   }
-  if (!names->files.contains("CURRENT")) {
+  if (std::ranges::all_of(names->files, [](const auto& file) { return is_receivers_file(file.first); }) &&
+      names->folders.empty()) {
     return tl::unexpected(
-        make_error(kInstalling, StorageKind::corruption, folder + " holds no database to install"));
+        make_error(kInstalling, StorageKind::corruption, folder + " holds nothing to install"));
   }
   for (const auto& [name, bytes] : names->files) {
-    if (is_database_file(name)) {
+    if (!is_receivers_file(name)) {
       continue;
     }
     if (auto removed = files->remove(folder + "/" + name); !removed) {
-      return removed;
-    }
-  }
-  for (const auto& inner : names->folders) {
-    if (auto removed = files->remove_folder(folder + "/" + inner); !removed) {
       return removed;
     }
   }
@@ -174,27 +190,8 @@ Result<void> begin_install(rocksdb::Env* given, const std::string& dir, const Sn
   return written;
 }
 
-Result<std::optional<SnapshotMeta>> pending_install(rocksdb::Env* given, const std::string& dir) {
-  auto& env = env_or_real(given);
-  const auto path = snapshots_folder(dir) + "/" + std::string(kIntentFile);
-  const auto there = is_there(env, path);
-  if (!there) {
-    return tl::unexpected(there.error());
-  }
-  if (!*there) {
-    return std::nullopt;
-  }
-  std::string bytes;
-  if (auto status = rocksdb::ReadFileToString(&env, path, &bytes); !status.ok()) {
-    return tl::unexpected(to_error(status, kLooking, path));
-  }
-  auto meta = decode_snapshot_meta(bytes);
-  if (!meta) {
-    return tl::unexpected(
-        make_error(kLooking, StorageKind::corruption,
-                   path + " is damaged, so it cannot be told which state counts: " + meta.error().what));
-  }
-  return std::optional(std::move(*meta));
+Result<std::optional<SnapshotMeta>> pending_install(rocksdb::Env* env, const std::string& dir) {
+  return read_intent(env_or_real(env), dir, kIntentFile);
 }
 
 Result<void> swap_data(rocksdb::Env* given, const std::string& dir, const SnapshotMeta& meta) {
@@ -268,6 +265,27 @@ Result<void> finish_install(rocksdb::Env* given, const std::string& dir) {
     KIWI_MARK("install.old_removed");
   }
   return removed;
+}
+
+Result<void> record_install_attempt(rocksdb::Env* env, const std::string& dir, const SnapshotMeta& meta) {
+  const auto files = snapshot_files(env);
+  return files->make_folder(snapshots_folder(dir)).and_then([&] {
+    return files->write_durably(snapshots_folder(dir), std::string(kAttemptFile), encode_snapshot_meta(meta));
+  });
+}
+
+Result<std::optional<SnapshotMeta>> install_attempt(rocksdb::Env* env, const std::string& dir) {
+  return read_intent(env_or_real(env), dir, kAttemptFile);
+}
+
+Result<void> end_install_attempt(rocksdb::Env* env, const std::string& dir, bool installed) {
+  if (installed) {
+    if (auto removed = snapshot_files(env)->remove_folder(snapshots_folder(dir) + "/incoming"); !removed) {
+      return removed;
+    }
+  }
+  return checked(remove_file_durably(env_or_real(env), snapshots_folder(dir), std::string(kAttemptFile)),
+                 snapshots_folder(dir));
 }
 
 Result<std::string> set_data_aside(rocksdb::Env* given, const std::string& dir) {

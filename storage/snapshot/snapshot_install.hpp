@@ -35,8 +35,8 @@ std::string incoming_folder(const std::string& dir, const std::string& snapshot_
 
 bool has_data(rocksdb::Env* env, const std::string& dir);
 
-/// Step 2. Requires all files of the snapshot in its incoming folder, verified and synced. What lies there
-/// and is no file of a database goes first. Once the intent may be durable, only the next start or
+/// Step 2. Requires all files of the snapshot in its incoming folder, verified and synced. The receiver's
+/// own files there go first. Once the intent may be durable, only the next start or
 /// swap_data() knows which state counts: after an error the node stops.
 Result<void> begin_install(rocksdb::Env* env, const std::string& dir, const SnapshotMeta& meta);
 /// The intent, when there is one: step 3 and what follows must be done before anything else. Corruption when
@@ -48,6 +48,14 @@ Result<void> swap_data(rocksdb::Env* env, const std::string& dir, const Snapshot
 /// Step 5. Requires that the log follows the new state durably. Also right when there is no intent: then it
 /// clears away what a crash left.
 Result<void> finish_install(rocksdb::Env* env, const std::string& dir);
+
+/// For a machine that replaces its state in a way of its own: snapshots/INSTALLING names the snapshot from
+/// before the machine sees it until the log follows. It commits nothing: after a crash the machine's applied
+/// state says whether the install took place.
+Result<void> record_install_attempt(rocksdb::Env* env, const std::string& dir, const SnapshotMeta& meta);
+Result<std::optional<SnapshotMeta>> install_attempt(rocksdb::Env* env, const std::string& dir);
+/// Removes the record, and if the snapshot is `installed`, all that was received.
+Result<void> end_install_attempt(rocksdb::Env* env, const std::string& dir, bool installed);
 
 /// Moves DIR/data, which is damaged, to the first free DIR/data.damaged-N, durably. Gives that name, without
 /// DIR; empty when there is no DIR/data.

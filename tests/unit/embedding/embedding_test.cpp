@@ -1,9 +1,7 @@
 // Replicas inside an application: a cluster of three in one actor_system, over real loopback sockets, and
 // what opening refuses.
 
-#include <arpa/inet.h>
 #include <gtest/gtest.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <caf/io/all.hpp>
@@ -12,35 +10,15 @@
 
 #include "kiwi/kiwi.hpp"
 #include "messages/codec.hpp"
+#include "tests/unit/embedding/loopback.hpp"
 
 namespace kiwi {
 namespace {
 
 using namespace std::chrono_literals;
 
-/// A port that nobody else is given until this program ends: its socket stays open. A node can listen there.
-std::uint16_t free_port() {
-  const int socket = ::socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof address;
-  EXPECT_EQ(0, ::bind(socket, reinterpret_cast<sockaddr*>(&address), size));
-  EXPECT_EQ(0, ::getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size));
-  const int on = 1;
-  EXPECT_EQ(0, ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on));
-  return ntohs(address.sin_port);
-}
-
-struct Config : caf::actor_system_config {
-  explicit Config(bool network) {
-    if (network)
-      load<caf::io::middleman>();
-    set("scheduler.policy", caf::atom("sharing"));
-    set("logger.inline-output", true);
-    register_errors(*this);
-  }
-};
+using test::Config;
+using test::free_port;
 
 class EmbeddingTest : public testing::Test {
  protected:

@@ -30,3 +30,6 @@ kiwi_test(statemachine_test
     transaction/collections_test.cpp
     transaction/tree_test.cpp
   LINK kiwi::statemachine)
+kiwi_test(simple_machine_test
+  SOURCES simple/serialization_test.cpp simple/simple_machine_test.cpp
+  LINK kiwi::statemachine kiwi::storage_testing)

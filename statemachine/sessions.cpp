@@ -1,4 +1,4 @@
-#include "statemachine/redis/sessions.hpp"
+#include "statemachine/sessions.hpp"
 
 #include <algorithm>
 
@@ -7,7 +7,16 @@
 
 namespace kiwi {
 
-Sessions::Verdict Sessions::admit(const SessionHeader& header, Index index) {
+bool Sessions::admit(const SessionHeader& header, Index index, ApplyEffects& effects) {
+  const auto verdict = decide(header, index);
+  if (verdict == Verdict::skip || verdict == Verdict::session_ended) {
+    KIWI_MARK("forward.skipped");
+    effects.skipped.push_back({index, verdict == Verdict::session_ended});
+  }
+  return verdict == Verdict::execute;
+}
+
+Sessions::Verdict Sessions::decide(const SessionHeader& header, Index index) {
   auto at = std::ranges::lower_bound(sessions_, header.node, {}, &Session::node);
   const bool known = at != sessions_.end() && at->node == header.node;
   if (!header.session) {

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "messages/apply_effects.hpp"
 #include "messages/client.hpp"
 #include "messages/membership.hpp"
 
@@ -17,15 +18,18 @@ namespace kiwi {
 
 class Sessions {
  public:
-  enum class Verdict { execute, opened, skip, session_ended };
-  /// Of the entry at `index`. A write that is to be executed has used up its number.
-  Verdict admit(const SessionHeader& header, Index index);
+  /// Whether the entry at `index` is a write to execute; it has then used up its number. One that does
+  /// nothing at all is added to `effects.skipped`.
+  bool admit(const SessionHeader& header, Index index, ApplyEffects& effects);
   void keep_only_members(const Membership& membership);
 
   std::string encode() const;
   static std::optional<Sessions> decode(std::string_view row);
 
  private:
+  enum class Verdict { execute, opened, skip, session_ended };
+  Verdict decide(const SessionHeader& header, Index index);
+
   struct Session {
     NodeId node;
     Index id;

@@ -1,0 +1,88 @@
+// A simple state machine in a real node.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <stdexcept>
+
+#include "examples/lock_service/lock_table.hpp"
+#include "kiwi/simple_client.hpp"
+#include "tests/unit/embedding/loopback.hpp"
+
+namespace kiwi::test {
+namespace {
+
+using locks::Acquire;
+using locks::LastLease;
+using locks::LockTable;
+using locks::Release;
+
+constexpr std::uint64_t kKeepBytes = 8U << 20;
+
+struct SimpleNode : testing::Test {
+  Node open(const MachineDefinition& machine) {
+    NodeOptions options;
+    options.dir = folder.path;
+    options.bootstrap = true;
+    options.make_machine = machine;
+    options.log_keep_bytes = kKeepBytes;
+    options.request_timeout_ms = 60'000;
+    auto node = Node::open(system, options);
+    if (!node || !node->wait_until_ready(std::chrono::seconds(60)))
+      throw std::runtime_error(node ? "not ready" : system.render(node.error()));
+    return std::move(*node);
+  }
+
+  Folder folder;
+  Config config{false};
+  caf::actor_system system{config};
+};
+
+TEST_F(SimpleNode, TheLogStaysBoundedOver400MiBOfWrites) {
+  auto node = open(simple_machine<LockTable>());
+  EXPECT_THAT(node.machine_limitations(), testing::IsEmpty());
+  const auto lease = propose<LockTable>(node, Acquire{"printer", "alice", 3'600'000}).value();
+  const Release large{std::string(1U << 20, 'x'), 0};
+  for (int mebibytes = 1; mebibytes <= 400; ++mebibytes) {
+    ASSERT_EQ(propose<LockTable>(node, large), false);
+    // A purge follows the writes by a few ticks, in which a fast disk takes any amount.
+    if (mebibytes % 50 != 0)
+      continue;
+    ASSERT_TRUE(eventually([&] {
+      const auto status = node.call(GetStatus{.with_storage = true}).value();
+      return status.log_bytes <= 2 * kKeepBytes && status.log_disk_bytes <= 160U << 20;
+    })) << mebibytes;
+  }
+  ASSERT_FALSE(node.stop());
+  node = open(simple_machine<LockTable>());
+  EXPECT_EQ(query<LockTable>(node, LastLease{"printer"}).value().value().token, lease.token);
+}
+
+TEST_F(SimpleNode, AnUndecodableProposalDoesNotReachTheLog) {
+  const auto node = open(simple_machine<LockTable>());
+  const auto first = propose<LockTable>(node, Acquire{"a", "alice", 1}).value().token;
+  const auto refused = node.call(Propose{Bytes(encode_query<LockTable>(LastLease{"a"}))}).value();
+  EXPECT_EQ(refused.index, Index(0));
+  EXPECT_THAT(system.render(reply_of<bool>(refused).error()),
+              testing::HasSubstr("not made by encode_command"));
+  EXPECT_EQ(propose<LockTable>(node, Acquire{"b", "bob", 1}).value().token, first + 1);
+}
+
+struct BrokenTable : LockTable {
+  using LockTable::apply;
+  bool apply(const Release&, const ApplyContext&) { throw std::logic_error("a bug"); }
+};
+
+TEST_F(SimpleNode, AnExceptionInApplyStopsTheNodeAndAFixedProgramGoesOn) {
+  auto node = open(simple_machine<BrokenTable>());
+  const auto lease = propose<BrokenTable>(node, Acquire{"printer", "alice", 3'600'000}).value();
+  EXPECT_TRUE(outcome_unknown(propose<BrokenTable>(node, Release{"printer", lease.token}).error()));
+  ASSERT_TRUE(eventually([&] { return !node.running(); }));
+  EXPECT_THAT(system.render(node.stop()), testing::HasSubstr("a bug"));
+  node = open(simple_machine<LockTable>());
+  EXPECT_FALSE(query<LockTable>(node, LastLease{"printer"}).value());
+}
+
+}  // namespace
+}  // namespace kiwi::test
