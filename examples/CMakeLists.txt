@@ -13,3 +13,6 @@ kiwi_example(embedded_redis embedded_redis.cpp)
 kiwi_example(counter_machine counter_machine.cpp)
 target_precompile_headers(embedded_redis PRIVATE <caf/all.hpp>)
 target_precompile_headers(counter_machine REUSE_FROM embedded_redis)
+# Its own CMakeLists.txt is for builds outside this tree.
+kiwi_example(lock_service lock_service/main.cpp)
+target_precompile_headers(lock_service REUSE_FROM embedded_redis)

@@ -1,5 +1,6 @@
 """The manual keeps up with the product: it names every flag, INFO field and log event, and none that is gone; the
-table of docs/commands.md is what COMMAND DOCS says; its links resolve.
+table of docs/commands.md is what COMMAND DOCS says; its links resolve; the C++ of docs/embedding.md is
+compiled.
 
     manual.py --write     rewrites that table
 """
@@ -116,6 +117,18 @@ def links_resolve(_options):
     expect_equal(broken, [], "broken links")
 
 
+def stripped_lines(text):
+    return "".join(f"\n{line.strip()}" for line in text.splitlines() if line.strip()) + "\n"
+
+
+def embedding_code_is_compiled(_options):
+    """Each block is a part of an example or a test, but for indentation and empty lines."""
+    compiled = stripped_lines(sources("examples", "tests"))
+    blocks = re.findall(r"```cpp\n(.*?)```", read("docs/embedding.md"), re.DOTALL)
+    expect(blocks, "docs/embedding.md has no C++")
+    expect_equal([block for block in blocks if stripped_lines(block) not in compiled], [], "C++ that nothing compiles")
+
+
 if __name__ == "__main__":
     if sys.argv[1:] == ["--write"]:
         text = commands_page()
@@ -123,4 +136,5 @@ if __name__ == "__main__":
             out.write(text)
     else:
         run(lambda options: run_cases(options, [flags_are_documented, info_fields_are_documented,
-                                                log_events_are_documented, commands_are_documented, links_resolve]))
+                                                log_events_are_documented, commands_are_documented, links_resolve,
+                                                embedding_code_is_compiled]))

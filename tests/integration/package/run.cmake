@@ -30,4 +30,11 @@ step("configure" ${CMAKE_COMMAND} -S ${CMAKE_CURRENT_LIST_DIR} -B ${WORK}/build 
 step("build" ${CMAKE_COMMAND} --build ${WORK}/build)
 step("run" ${WORK}/build/outside ${WORK}/data)
 step("released examples" ${CMAKE_CTEST_COMMAND} --test-dir ${WORK}/build --output-on-failure --no-tests=error)
+# A copy, so that it cannot reach into the tree.
+file(COPY ${SOURCE}/examples/lock_service DESTINATION ${WORK})
+step("configure the lock service" ${CMAKE_COMMAND} -S ${WORK}/lock_service -B ${WORK}/lock_service/build -G ${GENERATOR}
+  -D CMAKE_PREFIX_PATH=${WORK}/prefix -D CMAKE_CXX_COMPILER=${COMPILER}
+  -D CMAKE_CXX_COMPILER_LAUNCHER=${LAUNCHER} -D CMAKE_FIND_USE_PACKAGE_REGISTRY=OFF)
+step("build the lock service" ${CMAKE_COMMAND} --build ${WORK}/lock_service/build)
+step("run the lock service" ${WORK}/lock_service/build/lock_service ${WORK}/lock_service/data)
 file(REMOVE_RECURSE ${WORK})
