@@ -60,7 +60,7 @@ find_package(LZ4 REQUIRED)
 find_package(LZF REQUIRED)
 find_package(ISAL REQUIRED)
 find_package(SLEEF REQUIRED)
-find_package(OpenSSL REQUIRED COMPONENTS Crypto)
+find_package(OpenSSL REQUIRED COMPONENTS Crypto SSL)
 
 include(KiwiTargets)
 add_subdirectory(messages)

@@ -57,4 +57,5 @@ kiwi_library(actors
     clients/connection_blocking.cpp
   # CAF's headers cost seconds per file.
   PCH <caf/all.hpp> <caf/io/all.hpp> <spdlog/spdlog.h> <map> <vector> <string>
-  LINK kiwi::messages kiwi::raft kiwi::storage kiwi::statemachine kiwi::server CAF::io CAF::core spdlog::spdlog LZ4::lz4)
+  LINK kiwi::messages kiwi::raft kiwi::storage kiwi::statemachine kiwi::server CAF::io CAF::core spdlog::spdlog LZ4::lz4
+    OpenSSL::SSL)

@@ -4,4 +4,8 @@ set(KIWI_PEER_SOURCES
   net/peer_dialer.cpp
   peers/peer_hello.cpp
   peers/peer_out_queue.cpp
-  net/peer_socket.cpp)
+  net/peer_socket.cpp
+  net/node_tls.cpp
+  net/stream.cpp
+  net/tls_acceptor.cpp
+  net/tls_context.cpp)

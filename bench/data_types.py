@@ -11,6 +11,7 @@ import statistics
 import subprocess
 import sys
 import time
+from collections.abc import Sequence
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "tests", "integration"))
 from kiwi.cluster import Cluster, Node  # type: ignore[import]  # noqa: E402
@@ -28,10 +29,12 @@ BATCH = 1000
 ONE_NODE = ["--cache", "256MiB", "--request-timeout-ms", "300000"]
 
 
-def benchmark(port: int, command: str, requests: int, keys: int = 100_000, clients: int = 50) -> tuple[float, float]:
+def benchmark(port: int, command: str, requests: int, keys: int = 100_000, clients: int = 50,
+              flags: Sequence[str] = ()) -> tuple[float, float]:
     """Requests per second, and their median latency in milliseconds."""
     output = subprocess.run(["redis-benchmark", "-p", str(port), "-n", str(requests), "-r", str(keys), "--csv",
-                             "-c", str(clients), *command.split()], capture_output=True, text=True, check=True).stdout
+                             "-c", str(clients), *flags, *command.split()],
+                            capture_output=True, text=True, check=True).stdout
     fields = output.splitlines()[-1].replace('"', "").split(",")
     return float(fields[1]), float(fields[4])
 

@@ -20,6 +20,7 @@ function(kiwi_compile_alone folder)
 endfunction()
 
 kiwi_compile_alone(actors raft_core/raft_admin.cpp storage_errors.cpp)
+kiwi_compile_alone(actors net/stream.cpp net/tls_context.cpp)  # keeps OpenSSL's macros from the others
 kiwi_compile_alone(lab/fault command_mutants.cpp command_run.cpp command_shrink.cpp shrink_runs.cpp)
 kiwi_compile_alone(lab/history operation.cpp zones.cpp)
 kiwi_compile_alone(lab/process proxy_verbs.cpp)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "actors/net/node_tls.hpp"
 #include "embedding/check_options.hpp"
 #include "embedding/start_node.hpp"
 
@@ -23,6 +24,7 @@ Node& Node::operator=(Node&& other) noexcept {
     owner_ = std::move(other.owner_);
     api_ = std::move(other.api_);
     machine_limitations_ = std::move(other.machine_limitations_);
+    tls_ = std::move(other.tls_);
     ended_ = std::move(other.ended_);
     stopping_ = std::move(other.stopping_);
   }
@@ -47,6 +49,13 @@ bool Node::wait_until_ready(std::chrono::milliseconds limit) const {
     std::this_thread::sleep_for(kPause);
   }
   return false;
+}
+
+caf::error Node::reload_certificates() const {
+  if (!tls_)
+    return caf::none;
+  const auto reloaded = tls_->reload();
+  return reloaded ? caf::error() : invalid_option(reloaded.error());
 }
 
 void Node::begin_stop() const {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "actors/lifecycle/replica_network.hpp"
+#include "actors/net/node_tls.hpp"
 #include "actors/storage_errors.hpp"
 #include "embedding/api_actor.hpp"
 #include "embedding/os/memory_limit.hpp"
@@ -178,7 +179,8 @@ ReplicaOptions replica_options(const NodeOptions& o) {
   return r;
 }
 
-NodeStart node_start(const NodeOptions& o, const NodeHooks& hooks, OpenedReplica opened) {
+NodeStart node_start(const NodeOptions& o, const NodeHooks& hooks, OpenedReplica opened,
+                     const std::shared_ptr<NodeTls>& tls) {
   const auto address = opened.identity.address;
   NodeStart start;
   start.bind_address = o.bind.empty() ? address.host : o.bind;
@@ -189,10 +191,16 @@ NodeStart node_start(const NodeOptions& o, const NodeHooks& hooks, OpenedReplica
   start.serve_redis = o.serve_redis && address.redis_port != 0 && !has_own_machine(o);
   start.redis.admission.weight = o.max_in_flight_bytes;
   start.redis.environment = make_environment(o, opened.identity, hooks.environment);
-  start.redis.process = make_process_probe();
+  start.redis.process = [probe = make_process_probe(), tls] {
+    auto figures = probe();
+    figures.tls_cert_expiry_time_s = tls ? tls->expiry_time_s() : 0;
+    return figures;
+  };
   start.redis.allocated_bytes = resident_bytes;  // the application's allocator may be any
   start.redis.stages = start.replica.stages;
   start.hands_over = true;
+  start.tls = tls;
+  start.join_credentials = {o.masteruser, o.masterauth.empty() ? o.passwords.requirepass : o.masterauth};
   start.reopen = [o, hooks, address] { return reopen_data(o, hooks, address); };
   start.opened = std::move(opened);
   if (hooks.start)
@@ -222,10 +230,13 @@ caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions
                                           const NodeHooks& hooks) {
   if (!options.log)
     options.log = std::make_shared<spdlog::logger>("kiwi", std::make_shared<spdlog::sinks::null_sink_mt>());
+  const auto tls = NodeTls::load(options.tls, options.log);
+  if (!tls)
+    return invalid_option(tls.error());
   auto opened = open_data(options, hooks);
   if (!opened)
     return to_caf_error(opened.error());
-  auto plan = node_start(options, hooks, std::move(*opened));
+  auto plan = node_start(options, hooks, std::move(*opened), *tls);
   if ((plan.serve_peers || plan.serve_redis || options.owns_io_thread) && !system.has_middleman())
     return invalid_option("a node with ports needs actor_system_config::load<caf::io::middleman>()");
 
@@ -234,6 +245,7 @@ caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions
   const auto down = std::make_shared<std::promise<caf::error>>();
   node.ended_ = down->get_future().share();
   node.machine_limitations_ = plan.opened.machine_limitations;
+  node.tls_ = *tls;
   node.api_ = connect_api(system, plan);
   parts.owner = spawn_node(system, std::move(plan));
   node.owner_ = caf::actor_cast<caf::actor>(parts.owner);

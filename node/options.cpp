@@ -15,6 +15,7 @@
 #include "node/password_flags.hpp"
 #include "node/settings.hpp"
 #include "node/text.hpp"
+#include "node/tls_flags.hpp"
 #include "node/version.hpp"
 
 namespace kiwi {
@@ -197,6 +198,7 @@ void define(CLI::App& app, ProgramOptions& o, Raw& raw) {
   define_clients(app, o);
   define_discovery(app, o);
   define_password_flags(app, o.passwords);
+  define_tls_flags(app, o);
   define_raft(app, o);
   define_storage(app, o);
   define_log_retention(app, o);

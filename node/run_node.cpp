@@ -61,7 +61,7 @@ void use_seams(const NodeSeams& seams, caf::actor_system& system, NodeStart& sta
   if (seams.steady_clock_us)
     start.replica.steady_clock_us = seams.steady_clock_us;
   if (seams.peers)
-    start.replica.make_peer = seams.peers(make_tcp_peers(system, start.replica.log, start.seed));
+    start.replica.make_peer = seams.peers(make_tcp_peers(system, start.replica.log, start.seed, start.tls));
   if (seams.replica)
     seams.replica(start.replica);
 }
@@ -112,6 +112,11 @@ caf::expected<NodeParts> start_node(caf::actor_system& system, const ProgramOpti
   return NodeParts::start(system, std::move(options), hooks);
 }
 
+int report_bad_option(const caf::error& reason, NodeLog& node_log) {
+  node_log.print_error("kiwi-node: " + reason.context().get_as<std::string>(0));
+  return kExitUsage;
+}
+
 int report_unusable_directory(const caf::error& reason, const std::string& dir, NodeLog& node_log) {
   const auto e = storage_error_of(reason, StorageSubject::identity, StorageVerb::open);
   node_log.logger()->error("event=start_failed kind={} cause=\"{}\"", to_string(e.kind), to_string(e));
@@ -134,8 +139,10 @@ caf::error wait_for_end(const Node& node, const ProgramOptions& o, NodeLog& node
       node_log.report_suppressed();
     } else if (signal == SIGHUP) {
       node_log.reopen();
+      const char* otherwise = o.tls.cert_file.empty() ? "none" : "reload the certificates";
       log->info("event=signal signal={} action=\"{}\"", signal,
-                o.log_file.empty() ? "none" : "reopen the log file");
+                o.log_file.empty() ? otherwise : "reopen the log file");
+      node.reload_certificates();  // logs how it went
     } else if (signal == SIGUSR1) {
       if (!node.running())  // else it is somebody else's
         return node.stop();
@@ -160,6 +167,8 @@ int serve(const ProgramOptions& o, const NodeSeams& seams, NodeLog& node_log, si
     reason = wait_for_end(started->node, o, node_log, signals);
   else if (opened)
     reason = started.error();
+  else if (started.error() == caf::sec::invalid_argument)
+    return report_bad_option(started.error(), node_log);
   else
     return report_unusable_directory(started.error(), o.dir, node_log);
   // What is left to wait for is CAF's own end; a signal must be able to cut that short.

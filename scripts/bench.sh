@@ -5,6 +5,7 @@
 #   scripts/bench.sh            all cells, 7 rounds: about 45 minutes
 #   scripts/bench.sh --quick    six cells: about 3 minutes
 #   scripts/bench.sh --types rates|large|queues   the data types (bench/data_types.py)
+#   scripts/bench.sh --tls      the share of throughput that Kiwi and Redis keep with TLS: under 2 minutes
 #   scripts/bench.sh --help     the other flags
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -16,5 +17,8 @@ esac
 cd "$root"
 if [ "${1:-}" = --types ]; then
   exec "$python" bench/data_types.py "${@:2}"
+fi
+if [ "${1:-}" = --tls ]; then
+  exec "$python" bench/tls_share.py "${@:2}"
 fi
 exec "$python" bench/grid/main.py "$@"

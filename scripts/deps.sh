@@ -15,7 +15,7 @@ packages=(
   liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libssl-dev
   libgtest-dev libgmock-dev googletest libbenchmark-dev
   clang-format clang-tidy clang flake8 mypy shellcheck
-  redis-server redis-tools python3 python3-redis python3-celery
+  redis-server redis-tools openssl python3 python3-redis python3-celery
 )
 
 if [ "${1:-}" = --bench ]; then

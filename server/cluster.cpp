@@ -48,7 +48,7 @@ Reply slots(const NodeStatus& status) {
   return Reply::array({Reply::array(std::move(range))});
 }
 
-Reply shard_node(const NodeStatus& status, const Member& member, const Member* leader) {
+Reply shard_node(const NodeStatus& status, const Member& member, const Member* leader, bool tls) {
   std::vector<Reply> out;
   auto add = [&out](std::string_view name, Reply value) {
     out.push_back(text(name));
@@ -56,6 +56,8 @@ Reply shard_node(const NodeStatus& status, const Member& member, const Member* l
   };
   add("id", Reply::bulk(cluster_node_name(status.cluster, member.id)));
   add("port", number(member.address.redis_port));
+  if (tls)
+    add("tls-port", number(member.address.redis_port));
   add("ip", text(member.address.host));
   add("endpoint", text(member.address.host));
   add("role", text(&member == leader ? "master" : "replica"));
@@ -72,12 +74,13 @@ Reply shard_node(const NodeStatus& status, const Member& member, const Member* l
   return Reply::map(std::move(out));
 }
 
-Reply shards(const NodeStatus& status) {
+Reply shards(const NodeStatus& status, bool tls) {
   const auto* leader = leader_of(status);
   if (leader == nullptr)
     return cluster_down(status);
   std::vector<Reply> nodes;
-  for (const auto* member : members_of(status, leader)) nodes.push_back(shard_node(status, *member, leader));
+  for (const auto* member : members_of(status, leader))
+    nodes.push_back(shard_node(status, *member, leader, tls));
   return Reply::array({Reply::map({text("slots"), Reply::array({Reply::of(kFirstSlot), Reply::of(kLastSlot)}),
                                    text("nodes"), Reply::array(std::move(nodes))})});
 }
@@ -136,11 +139,11 @@ Reply info(const NodeStatus& status) {
 
 }  // namespace
 
-Reply cluster_reply(std::string_view subcommand, const NodeStatus& status) {
+Reply cluster_reply(std::string_view subcommand, const NodeStatus& status, bool tls) {
   if (subcommand == "slots")
     return slots(status);
   if (subcommand == "shards")
-    return shards(status);
+    return shards(status, tls);
   if (subcommand == "nodes")
     return nodes(status);
   if (subcommand == "info")

@@ -22,8 +22,9 @@ namespace kiwi {
 
 struct NodeStatus;
 
-/// `subcommand` is one of the table's that need a status: slots, shards, nodes, info, myid.
-Reply cluster_reply(std::string_view subcommand, const NodeStatus& status);
+/// `subcommand` is one of the table's that need a status: slots, shards, nodes, info, myid. `tls`: the Redis
+/// ports speak TLS.
+Reply cluster_reply(std::string_view subcommand, const NodeStatus& status, bool tls = false);
 
 /// A node's name in Redis Cluster's form, 40 hex digits: a hash of the cluster and the node's id, so all
 /// nodes give the same, before and after a restart.

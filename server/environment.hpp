@@ -33,6 +33,8 @@ struct ServerEnvironment {
   /// How many watchers this process has named. The ids of clients start again with each Redis port.
   std::shared_ptr<std::uint64_t> watchers = std::make_shared<std::uint64_t>();
   std::shared_ptr<Acl> acl = std::make_shared<Acl>();
+  bool tls = false;  // of the Redis port
+  std::string tls_cluster = "no";
 };
 
 inline std::string_view redis_mode(const ServerEnvironment& environment) {
@@ -51,8 +53,9 @@ struct ProcessFigures {
   std::uint64_t total_memory_bytes = 0;  // of the machine; 0: not known, not shown
   std::uint64_t cpu_system_us = 0;       // getrusage, all threads
   std::uint64_t cpu_user_us = 0;
-  std::uint64_t log_lines_dropped = 0;     // the log's reader or disk did not take them
-  std::uint64_t log_lines_suppressed = 0;  // repeated warnings
+  std::uint64_t log_lines_dropped = 0;       // the log's reader or disk did not take them
+  std::uint64_t log_lines_suppressed = 0;    // repeated warnings
+  std::uint64_t tls_cert_expiry_time_s = 0;  // Unix time; 0: no certificate
 };
 
 }  // namespace kiwi

@@ -32,6 +32,10 @@ void info_server(const InfoSources& from, InfoText& out) {
   if (!environment.executable.empty())
     out.add("executable", environment.executable);
   out.add("config_file", environment.config_file);
+  if (environment.tls) {
+    out.add("tls_cluster", environment.tls_cluster);
+    out.add("tls_cert_expiry_time", process.tls_cert_expiry_time_s);
+  }
 }
 
 void info_clients(const InfoSources& from, InfoText& out) {

@@ -259,7 +259,7 @@ Reply Session::answer(const RedisCommand& command, RespVersion version, const No
   const auto* spec = find_command(command);
   KIWI_ASSERT(spec != nullptr, "only a known command is answered");
   if (spec->container == "cluster")
-    return cluster_reply(spec->name, with_announced_addresses(status));
+    return cluster_reply(spec->name, with_announced_addresses(status), environment_->tls);
   if (spec->name == "hello")
     return hello_reply(info_, version, status, *environment_);
   if (spec->container == "sentinel")

@@ -28,13 +28,36 @@ std::uint64_t left_of(std::uint64_t limit, std::uint64_t used) { return limit - 
 
 }  // namespace
 
-ClientSocket::ClientSocket(ClientHost& host, OwnedSocket socket, std::shared_ptr<RedisShared> shared)
+ClientSocket::ClientSocket(ClientHost& host, OwnedSocket socket, std::shared_ptr<RedisShared> shared,
+                           Stream stream)
     : host_(host),
       socket_(std::move(socket)),
+      stream_(std::move(stream)),
       shared_(std::move(shared)),
       active_ms_(host.now_ms()),
       connection_(*this, shared_, facts_of(socket_.fd())),
       backlog_(connection_.info().backlog_bytes, shared_->registry->totals().backlog_bytes) {}
+
+void ClientSocket::start(std::string_view input) {
+  pass_on_close_notify();
+  if (!input.empty())
+    connection_.received(input);
+}
+
+std::string_view ClientSocket::decode(std::string_view wire) {
+  const auto data = stream_.decode(wire);
+  if (!data)
+    end();
+  else
+    pass_on_close_notify();
+  return data.value_or(std::string_view());
+}
+
+/// From here on the kernel reports the socket as if the client had half-closed it.
+void ClientSocket::pass_on_close_notify() {
+  if (stream_.input_over())
+    ::shutdown(socket_.fd(), SHUT_RD);
+}
 
 void ClientSocket::wait_for(std::uint32_t events) {
   if (!ended_ && std::exchange(waits_for_, events) != events)
@@ -98,7 +121,8 @@ void ClientSocket::read(std::span<char> buffer, bool broken) {
   const auto got = ::recv(socket_.fd(), buffer.data(), buffer.size(), MSG_DONTWAIT);
   if (got > 0) {
     active_ms_ = now_ms();
-    connection_.received({buffer.data(), static_cast<std::size_t>(got)});
+    if (const auto data = decode({buffer.data(), static_cast<std::size_t>(got)}); !data.empty())
+      connection_.received(data);
   } else if (got == 0 && !broken) {
     input_over_ = true;  // `printf ... | nc -N` still listens
     connection_.input_over();
@@ -123,7 +147,8 @@ void ClientSocket::read_ahead(std::span<char> buffer) {
   overflow_ms_.reset();
   if (got > 0) {
     active_ms_ = now_ms();
-    backlog_.push({buffer.data(), static_cast<std::size_t>(got)});
+    if (const auto data = decode({buffer.data(), static_cast<std::size_t>(got)}); !data.empty())
+      backlog_.push(data);
   } else if (got == 0) {
     input_over_ = true;
     if (backlog_.empty())
@@ -147,14 +172,17 @@ void ClientSocket::room() { wait_for(waits_for_ | wanted_events()); }
 std::size_t ClientSocket::write(std::string_view bytes) {
   if (ended_)
     return bytes.size();
-  const auto sent = unsent_.empty() ? send_now(socket_.fd(), bytes) : 0;
+  const auto wire = stream_.encode(bytes);
+  const auto sent = unsent_.empty() ? send_now(socket_.fd(), wire) : 0;
   if (sent > 0)
     active_ms_ = now_ms();
-  if (sent < bytes.size()) {
-    unsent_.push(bytes.substr(sent));
-    wait_for(waits_for_ | EPOLLOUT);  // an error that send_now met comes back with it
-  }
-  return sent;
+  if (sent == wire.size())
+    return bytes.size();
+  unsent_.push(wire.substr(sent));
+  wait_for(waits_for_ | EPOLLOUT);  // an error that send_now met comes back with it
+  const auto waiting = std::min(bytes.size(), wire.size() - sent);
+  unreported_ += waiting;
+  return bytes.size() - waiting;
 }
 
 void ClientSocket::write_on() {
@@ -163,10 +191,22 @@ void ClientSocket::write_on() {
     return;
   active_ms_ = now_ms();
   unsent_.pop(sent);
-  connection_.transferred(sent);
+  const auto before = std::exchange(unreported_, std::min(unreported_, unsent_.size()));
+  connection_.transferred(before - unreported_);
 }
 
-void ClientSocket::hang_up() { ::shutdown(socket_.fd(), SHUT_RDWR); }
+/// Not while bytes wait: it would land within a record.
+void ClientSocket::finish_stream() {
+  if (!unsent_.empty())
+    return;
+  if (const auto last = stream_.finish(); !last.empty())
+    send_now(socket_.fd(), last);
+}
+
+void ClientSocket::hang_up() {
+  finish_stream();
+  ::shutdown(socket_.fd(), SHUT_RDWR);
+}
 
 void ClientSocket::end() {
   if (std::exchange(ended_, true))
@@ -175,6 +215,7 @@ void ClientSocket::end() {
   // close.
   constexpr int kMostReads = 64;
   char ignored[4096];
+  finish_stream();
   ::shutdown(socket_.fd(), SHUT_WR);
   int reads = 0;
   while (::recv(socket_.fd(), ignored, sizeof ignored, MSG_DONTWAIT) > 0 && ++reads < kMostReads) {

@@ -1,8 +1,8 @@
 #pragma once
 
-// A client's connection over TCP: the socket around ClientConnection. Belongs to the Redis server's actor
-// (redis_server.cpp) and lives on CAF's IO thread. A connection that is full is not read, so TCP holds the
-// client back. But while it is full of replies that the client has not taken, input goes into a backlog,
+// A client's connection over TCP or TLS: the socket around ClientConnection. Belongs to the Redis server's
+// actor (redis_server.cpp) and lives on CAF's IO thread. A connection that is full is not read, so TCP holds
+// the client back. But while it is full of replies that the client has not taken, input goes into a backlog,
 // which is later taken in the same pieces and turns as if it came from the socket.
 
 #include <algorithm>
@@ -18,6 +18,7 @@
 #include "actors/clients/client_connection.hpp"
 #include "actors/clients/request_backlog.hpp"
 #include "actors/net/peer_socket.hpp"
+#include "actors/net/stream.hpp"
 
 namespace kiwi {
 
@@ -41,8 +42,8 @@ class ClientHost {
 
 class ClientSocket final : public ClientTransport {
  public:
-  /// `host` must live longer, and waits for kReading.
-  ClientSocket(ClientHost& host, OwnedSocket socket, std::shared_ptr<RedisShared> shared);
+  /// `host` must live longer, and waits for kReading. `stream` is established.
+  ClientSocket(ClientHost& host, OwnedSocket socket, std::shared_ptr<RedisShared> shared, Stream stream = {});
 
   static const std::uint32_t kReading;
   static constexpr std::size_t kLeastBytes = 4 << 10;  // of one read
@@ -57,6 +58,8 @@ class ClientSocket final : public ClientTransport {
   int fd() const { return socket_.fd(); }
   ClientConnection& connection() { return connection_; }
   bool ended() const { return ended_; }
+  /// Takes the data that came with the end of the handshake, before anything else.
+  void start(std::string_view input);
   /// Something happened: `events` as epoll has them. `buffer` is for what is read.
   void ready(std::uint32_t events, std::span<char> buffer);
   /// Writes what the kernel takes, which epoll reports only once that is much, and reads what overflowed.
@@ -91,6 +94,10 @@ class ClientSocket final : public ClientTransport {
  private:
   void read(std::span<char> buffer, bool broken);
   void read_ahead(std::span<char> buffer);
+  /// Empty also when the stream has failed, which ends the connection.
+  std::string_view decode(std::string_view wire);
+  void pass_on_close_notify();
+  void finish_stream();
   void take_backlog(std::size_t most);
   std::uint32_t wanted_events() const;
   void write_on();
@@ -98,9 +105,12 @@ class ClientSocket final : public ClientTransport {
 
   ClientHost& host_;
   OwnedSocket socket_;
+  Stream stream_;
   std::shared_ptr<RedisShared> shared_;
   std::uint32_t waits_for_ = kReading;
-  ByteQueue unsent_;  // what the kernel has not taken yet
+  ByteQueue unsent_;  // what the kernel has not taken yet, encoded
+  // Bytes of replies that are not reported as sent. Invariant: <= unsent_.size(), and 0 only with it.
+  std::size_t unreported_ = 0;
   std::uint64_t active_ms_;
   std::optional<std::uint64_t> overflow_ms_;  // since when input waits that the backlogs have no room for
   bool input_over_ = false;

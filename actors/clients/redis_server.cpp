@@ -9,7 +9,9 @@
 
 #include "actors/clients/client_socket.hpp"
 #include "actors/net/listener.hpp"
+#include "actors/net/node_tls.hpp"
 #include "actors/net/poll_set.hpp"
+#include "actors/net/tls_acceptor.hpp"
 #include "actors/runtime/io_thread.hpp"
 #include "messages/parse_address.hpp"
 #include "server/refusal.hpp"
@@ -93,6 +95,13 @@ struct ServerState : ClientHost {
     });
     sockets.start(self->system(), [this] { look(); });
     door.emplace(std::move(listening), sockets, kDoor, shared->options.log);
+    if (const auto& tls = shared->options.tls)
+      handshakes.emplace(
+          self->system(),
+          TlsAcceptor::Options{.new_stream = [tls] { return tls->accept_client(); },
+                               .accepted = [this](AcceptedConnection c) { verified(std::move(c)); },
+                               .port = shared->options.port,
+                               .log = shared->options.log});
   }
 
   // --- Turns
@@ -156,6 +165,7 @@ struct ServerState : ClientHost {
       return;
     begin_turn();
     door.reset();
+    handshakes.reset();
     std::vector<std::uint64_t> all;
     for (const auto& [client, unused] : shared->registry->all()) all.push_back(client);
     for (const auto client : all) with_client(client, [](ClientSocket& c) { c.connection().stop(); });
@@ -330,13 +340,31 @@ struct ServerState : ClientHost {
   // --- Clients that come
 
   void accept_clients() {
-    if (door && door->accept([this](OwnedSocket socket) { try_welcome(std::move(socket)); }))
+    if (door && door->accept([this](OwnedSocket socket) { accepted(std::move(socket)); }))
       self->delayed_send(self, Listener::kPause, caf::open_atom_v);
   }
 
-  void try_welcome(OwnedSocket socket) {
+  void accepted(OwnedSocket socket) {
+    const auto& limits = shared->limits();
+    tune_client_socket(socket.fd(), static_cast<std::uint32_t>(limits.tcp_keepalive_s));
+    unless_it_throws([&] {
+      if (handshakes)
+        handshakes->add(std::move(socket), limits.max_clients - std::min(limits.max_clients, clients.size()));
+      else
+        welcome({std::move(socket)});
+    });
+  }
+
+  void verified(AcceptedConnection connection) {
+    begin_turn();
+    unless_it_throws([&] { welcome(std::move(connection)); });
+    end_turn();
+  }
+
+  template <class Accept>
+  void unless_it_throws(Accept accept) {
     try {
-      welcome(std::move(socket));
+      accept();
     } catch (const std::exception& e) {
       if (shared->options.log)
         shared->options.log->error("event=client_not_accepted cause=\"{}\"", e.what());
@@ -348,19 +376,23 @@ struct ServerState : ClientHost {
       door->resume();
   }
 
-  void welcome(OwnedSocket socket) {
+  void welcome(AcceptedConnection connection) {
+    auto& socket = connection.socket;
     if (clients.size() >= shared->limits().max_clients) {
       ++shared->registry->totals().rejected_connections;
       std::string text;
       write_reply(too_many_clients(), RespVersion::resp2, text);
-      send_now(socket.fd(), text);
+      std::string wire(connection.stream.encode(text));
+      send_now(socket.fd(), wire.append(connection.stream.finish()));
       return;
     }
-    tune_client_socket(socket.fd(), static_cast<std::uint32_t>(shared->limits().tcp_keepalive_s));
-    auto client = std::make_unique<ClientSocket>(*this, std::move(socket), shared);
+    auto client =
+        std::make_unique<ClientSocket>(*this, std::move(socket), shared, std::move(connection.stream));
     const auto id = client->connection().id();
-    if (sockets.add(client->fd(), id, ClientSocket::kReading))
-      clients.emplace(id, std::move(client));
+    if (!sockets.add(client->fd(), id, ClientSocket::kReading))
+      return;
+    clients.emplace(id, std::move(client));
+    with_client(id, [&](ClientSocket& c) { c.start(connection.input); });
   }
 
   // --- ClientHost
@@ -392,6 +424,7 @@ struct ServerState : ClientHost {
   std::shared_ptr<RedisShared> shared;
   PollSet sockets;
   std::optional<Listener> door;
+  std::optional<TlsAcceptor> handshakes;
   std::unordered_map<std::uint64_t, std::unique_ptr<ClientSocket>> clients;  // by id; never iterated
   std::vector<std::uint64_t> gone;                                           // go at the end of the turn
   std::uint64_t turn_ms = 0;

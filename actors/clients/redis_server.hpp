@@ -20,6 +20,8 @@
 
 namespace kiwi {
 
+class NodeTls;
+
 struct RedisOptions {
   std::string bind_address = "127.0.0.1";
   std::uint16_t port = 0;  // 0: the system chooses
@@ -44,6 +46,7 @@ struct RedisOptions {
   /// For SHUTDOWN: begins a graceful shutdown of the node. Empty: clients cannot.
   std::function<void()> shut_down;
   std::shared_ptr<StageTimes> stages;  // null: nothing is measured
+  std::shared_ptr<const NodeTls> tls;  // null: TCP
 };
 
 struct RedisServer {

@@ -181,6 +181,7 @@ std::optional<std::string> NodeState::serve_peers() {
   options.port = identity.address.raft_port;
   options.replica = replica;
   options.log = log;
+  options.tls = plan.tls;
   auto server = spawn_peer_server(self->system(), std::move(options));
   if (!server)
     return "raft port: " + server.error();
@@ -200,6 +201,7 @@ std::optional<std::string> NodeState::serve_redis() {
   options.admission.wait_ms = plan.replica.request_timeout_ms;
   options.replica = replica;
   options.log = log;
+  options.tls = plan.tls;
   auto server = spawn_redis_server(self->system(), std::move(options));
   if (!server)
     return "redis port: " + server.error();
@@ -395,9 +397,12 @@ NodeImpl::behavior_type node(NodeState::Self self, std::shared_ptr<NodeStart> st
   state->log = replica.log;
   auto& system = self->system();
   if (!replica.make_peer && system.has_middleman())
-    replica.make_peer = make_tcp_peers(system, replica.log, state->plan.seed);
+    replica.make_peer = make_tcp_peers(system, replica.log, state->plan.seed, state->plan.tls);
   if (!replica.make_joiner && state->plan.serve_peers)
-    replica.make_joiner = [&system, log = replica.log] { return spawn_join_client(system, log); };
+    replica.make_joiner = [&system, log = replica.log, credentials = state->plan.join_credentials,
+                           tls = state->plan.tls] {
+      return spawn_join_client(system, log, credentials, tls);
+    };
   state->serve(std::move(opened));
   return {
       [state](caf::get_atom) -> caf::result<ReplicaActor> {

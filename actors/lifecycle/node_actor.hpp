@@ -47,6 +47,9 @@ struct NodeStart {
   std::function<Result<OpenedReplica>()> reopen;
   /// Called with each replica that is started, and with each standby (`in_service` false). May be empty.
   std::function<void(const ReplicaActor&, bool in_service)> on_replica;
+  /// Of both ports, and of connections to other nodes. Null: no TLS.
+  std::shared_ptr<const NodeTls> tls;
+  Credentials join_credentials;
 };
 
 /// True: the data can be opened again in the same process. A full disk, whoever met it: nothing is

@@ -9,10 +9,10 @@
 
 namespace kiwi {
 
-PeerFactory make_tcp_peers(caf::actor_system& system, std::shared_ptr<spdlog::logger> log,
-                           std::uint64_t seed) {
-  return [&system, log = std::move(log), seed](const Member& peer, const Hello& own,
-                                               const ReplicaActor& replica) {
+PeerFactory make_tcp_peers(caf::actor_system& system, std::shared_ptr<spdlog::logger> log, std::uint64_t seed,
+                           std::shared_ptr<const NodeTls> tls) {
+  return [&system, log = std::move(log), seed, tls = std::move(tls)](const Member& peer, const Hello& own,
+                                                                     const ReplicaActor& replica) {
     PeerOptions options;
     options.hello = own;
     options.hello.target = peer.id;
@@ -21,6 +21,7 @@ PeerFactory make_tcp_peers(caf::actor_system& system, std::shared_ptr<spdlog::lo
     options.replica = replica;
     options.dialer = spawn_dialer(system);
     options.log = log;
+    options.tls = tls;
     options.jitter_seed = seed * 1000 + peer.id.value;
     auto dialer = options.dialer;
     auto actor = spawn_peer(system, std::move(options));

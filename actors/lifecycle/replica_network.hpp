@@ -9,10 +9,12 @@
 
 namespace kiwi {
 
+class NodeTls;
+
 /// Peers over TCP: for each one an actor on CAF's IO thread and a dialer with a thread of its own, which end
 /// with the replica. Needs a system with a middleman (caf::io::middleman), which must outlive the factory.
-/// `seed` draws the jitter of reconnecting.
-PeerFactory make_tcp_peers(caf::actor_system& system, std::shared_ptr<spdlog::logger> log,
-                           std::uint64_t seed);
+/// `seed` draws the jitter of reconnecting. Without `tls` no peer is reached over TLS.
+PeerFactory make_tcp_peers(caf::actor_system& system, std::shared_ptr<spdlog::logger> log, std::uint64_t seed,
+                           std::shared_ptr<const NodeTls> tls = {});
 
 }  // namespace kiwi

@@ -84,6 +84,8 @@ void PollSet::change(int fd, Tag tag, std::uint32_t events) {
   KIWI_ASSERT(done == 0, "only what is in the set changes");
 }
 
+void PollSet::remove(int fd) { ::epoll_ctl(fd_, EPOLL_CTL_DEL, fd, nullptr); }
+
 std::span<const epoll_event> PollSet::look(std::size_t most) {
   KIWI_ASSERT(most > 0 && most <= events_.size(), "the events have room");
   const int ready = ::epoll_wait(fd_, events_.data(), static_cast<int>(most), 0);

@@ -32,6 +32,8 @@ class PollSet {
   /// refuses.
   bool add(int fd, Tag tag, std::uint32_t events);
   void change(int fd, Tag tag, std::uint32_t events);
+  /// For a descriptor that stays open.
+  void remove(int fd);
   /// What is ready now, without waiting. Valid until the next call. Those beyond `most` (1 to kAtOnce) come
   /// first then.
   std::span<const epoll_event> look(std::size_t most = kAtOnce);

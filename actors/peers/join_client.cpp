@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/net/node_tls.hpp"
 #include "actors/net/peer_dialer.hpp"
 #include "actors/net/peer_socket.hpp"
 
@@ -21,6 +22,11 @@ class JoinClient {
 
   explicit JoinClient(Self self) : self_(self) {}
 
+  void start(Credentials credentials, std::shared_ptr<const NodeTls> tls) {
+    credentials_ = std::move(credentials);
+    tls_ = std::move(tls);
+  }
+
   caf::result<AdminAnswer> join(JoinRequest& request) {
     dialogue_.emplace(std::move(request), now());
     promise_ = self_->make_response_promise<AdminAnswer>();
@@ -32,10 +38,14 @@ class JoinClient {
   void received(const caf::io::new_data_msg& m) {
     if (m.handle != hdl_)
       return;
-    line_.append(m.buf.data(), m.buf.size());
+    const auto data = stream_.decode({m.buf.data(), m.buf.size()});
+    if (!data)
+      return failed("TLS: " + stream_.error());
+    line_ += *data;
+    write({});
     const auto end = line_.find("\r\n");
     if (end != std::string::npos)
-      go_on(dialogue_->answered(line_.substr(0, end), now()));
+      answered(std::exchange(line_, {}).substr(0, end));
     else if (line_.size() > kMaxLineBytes)
       failed("its answer is no answer of a node");
   }
@@ -53,7 +63,7 @@ class JoinClient {
     if (pausing_)
       dial();
     else
-      failed("it does not answer");
+      failed(stream_.established() ? "it does not answer" : "it does not answer the TLS handshake");
   }
 
   void stop(const caf::error& reason) {
@@ -87,12 +97,26 @@ class JoinClient {
     hdl_ = self_->add_scribe(fd);
     self_->configure_read(hdl_, caf::io::receive_policy::at_most(kMaxLineBytes));
     line_.clear();
-    std::string text;
-    for (const auto& word : dialogue_->question()) text += (text.empty() ? "" : " ") + word;
-    text += "\r\n";
-    self_->write(hdl_, text.size(), text.data());
-    self_->flush(hdl_);
+    stream_ = tls_ ? tls_->connect_to_redis_port(dialogue_->target().host) : Stream();
+    authenticating_ = !credentials_.empty();
+    write(resp_command(authenticating_ ? credentials_.auth_command() : dialogue_->question()));
     start_timer(kJoinAnswerLimit);
+  }
+
+  void answered(std::string_view line) {
+    const bool admitted = line.starts_with('+') || (line.starts_with('-') && needs_no_auth(line.substr(1)));
+    if (std::exchange(authenticating_, false) && admitted)
+      write(resp_command(dialogue_->question()));
+    else
+      go_on(dialogue_->answered(line, now()));
+  }
+
+  void write(std::string_view data) {
+    const auto wire = stream_.encode(data);
+    if (wire.empty())
+      return;
+    self_->write(hdl_, wire.size(), wire.data());
+    self_->flush(hdl_);
   }
 
   void failed(const std::string& why) { go_on(dialogue_->failed(why, now())); }
@@ -124,17 +148,23 @@ class JoinClient {
   }
 
   Self self_;
+  Credentials credentials_;
+  std::shared_ptr<const NodeTls> tls_;
   std::optional<JoinDialogue> dialogue_;
   caf::typed_response_promise<AdminAnswer> promise_;
   DialerActor dialer_;
   caf::io::connection_handle hdl_;
+  Stream stream_;
   std::string line_;
+  bool authenticating_ = false;  // the next line answers AUTH
   bool pausing_ = false;
   std::uint64_t step_ = 0;  // makes late answers and timers harmless
 };
 
-caf::behavior join_client(JoinClient::Self self, const std::shared_ptr<spdlog::logger>& log) {
+caf::behavior join_client(JoinClient::Self self, const std::shared_ptr<spdlog::logger>& log,
+                          const Credentials& credentials, const std::shared_ptr<const NodeTls>& tls) {
   auto* state = &self->state;
+  state->start(credentials, tls);
   self->set_exit_handler([state](const caf::exit_msg& m) { state->stop(m.reason); });
   self->set_error_handler([log](const caf::error& e) {
     log->error("event=stray_error actor=join_client error=\"{}\"", caf::to_string(e));
@@ -149,8 +179,10 @@ caf::behavior join_client(JoinClient::Self self, const std::shared_ptr<spdlog::l
 
 }  // namespace
 
-JoinActor spawn_join_client(caf::actor_system& system, std::shared_ptr<spdlog::logger> log) {
-  return caf::actor_cast<JoinActor>(system.middleman().spawn_broker(join_client, std::move(log)));
+JoinActor spawn_join_client(caf::actor_system& system, std::shared_ptr<spdlog::logger> log,
+                            Credentials credentials, std::shared_ptr<const NodeTls> tls) {
+  return caf::actor_cast<JoinActor>(
+      system.middleman().spawn_broker(join_client, std::move(log), std::move(credentials), std::move(tls)));
 }
 
 }  // namespace kiwi

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/net/credentials.hpp"
 #include "actors/peers/peer_hello.hpp"
 #include "messages/assert.hpp"
 #include "messages/hex.hpp"
@@ -45,6 +46,11 @@ JoinDialogue::Next JoinDialogue::answered(std::string_view line, Clock now) {
   for (const auto* code : {"-TRYAGAIN", "-CLUSTERDOWN", "-LOADING", "-NOCLUSTER", "-TIMEOUT", "-MISCONF"})
     if (line.starts_with(code))
       return failed(for_the_log(std::string(line.substr(1))), now);
+  if (line.starts_with('-') && denies_access(line.substr(1)))
+    return {true,
+            to_string(target()) + " refuses: " + for_the_log(std::string(line.substr(1))) +
+                " (see --masteruser and --masterauth)",
+            {}};
   if (line.starts_with("-ERR "))
     return {true, to_string(target()) + " refuses: " + for_the_log(std::string(line.substr(5))), {}};
   return failed("its answer is no answer of a node", now);

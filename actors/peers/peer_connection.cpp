@@ -5,6 +5,7 @@
 #include <caf/io/all.hpp>
 #include <random>
 
+#include "actors/net/node_tls.hpp"
 #include "actors/peers/peer_hello.hpp"
 #include "actors/peers/peer_out_queue.hpp"
 #include "actors/runtime/io_thread.hpp"
@@ -54,13 +55,22 @@ class PeerConnection {
   }
 
   void received(const caf::io::new_data_msg& m) {
-    if (phase_ != Phase::greeting || m.handle != lanes_[lane_].hdl) {
-      if (lane_of_handle(m.handle) != nullptr)
-        fail("unexpected bytes from the peer");
+    auto* lane = lane_of_handle(m.handle);
+    if (lane == nullptr)
       return;
-    }
+    const auto data = lane->stream.decode({m.buf.data(), m.buf.size()});
+    write(*lane, {});
+    if (!data)
+      fail("TLS: " + lane->stream.error());
+    else if (phase_ == Phase::greeting && lane == &lanes_[lane_])
+      read_answer(*data);
+    else if (!data->empty())
+      fail("unexpected bytes from the peer");
+  }
+
+  void read_answer(std::string_view data) {
     std::vector<FrameReader::Frame> frames;
-    auto fine = lanes_[lane_].reader.feed({m.buf.data(), m.buf.size()}, frames);
+    auto fine = lanes_[lane_].reader.feed(data, frames);
     const auto* hello = frames.empty() ? nullptr : std::get_if<Hello>(&frames.front());
     if (!fine)
       fail("bad answer to Hello: " + fine.error().what);
@@ -89,8 +99,8 @@ class PeerConnection {
   }
 
   void closed(caf::io::connection_handle hdl) {
-    if (lane_of_handle(hdl) != nullptr)
-      fail("connection lost");
+    if (const auto* lane = lane_of_handle(hdl))
+      fail(lane->stream.established() ? "connection lost" : "connection lost in the TLS handshake");
   }
 
   /// A pause is over, or an answer to Hello is too late. A timer of an earlier step says nothing.
@@ -116,6 +126,7 @@ class PeerConnection {
   struct Lane {
     explicit Lane(std::uint64_t limit) : queue(limit) {}
     caf::io::connection_handle hdl;  // invalid while not connected
+    Stream stream;
     FrameReader reader{kMaxHelloBytes};
     PeerOutQueue queue;
   };
@@ -130,20 +141,21 @@ class PeerConnection {
   void pump(Lane& lane) {
     if (lane.hdl.invalid())
       return;
-    if (lane.queue.handed_bytes() == 0) {
-      for (auto next = lane.queue.front(); !next.empty(); next = lane.queue.front()) {
-        auto sent = send_now(lane.hdl, next);
-        if (sent > 0)
-          lane.queue.left(sent);
-        if (sent < next.size())
-          break;
-      }
+    auto& queue = lane.queue;
+    while (!queue.front().empty() && queue.handed_bytes() < kHandOverBytes)
+      write(lane, queue.front().substr(0, kHandOverBytes - queue.handed_bytes()));
+  }
+
+  /// `data` is the beginning of the queue's front, or empty for what the stream itself has to send.
+  void write(Lane& lane, std::string_view data) {
+    auto wire = lane.stream.encode(data);
+    if (!wire.empty() && lane.queue.handed_bytes() == 0)
+      wire.remove_prefix(send_now(lane.hdl, wire));
+    if (!wire.empty()) {
+      self_->write(lane.hdl, wire.size(), wire.data());
+      self_->flush(lane.hdl);
     }
-    auto handed = lane.queue.handed_bytes();
-    if (handed >= kHandOverBytes || lane.queue.front().empty())
-      return;
-    lane.queue.hand_over(self_->wr_buf(lane.hdl), kHandOverBytes - handed);
-    self_->flush(lane.hdl);
+    lane.queue.written(data.size(), wire.size());
   }
 
   void enter(Phase phase) {
@@ -173,6 +185,7 @@ class PeerConnection {
     enter(Phase::greeting);
     auto& lane = lanes_[lane_];
     lane.hdl = self_->add_scribe(fd);
+    lane.stream = options_.tls ? options_.tls->connect_to_peer() : Stream();
     self_->configure_read(lane.hdl, caf::io::receive_policy::at_most(kMaxHelloBytes));
     self_->ack_writes(lane.hdl, true);
     auto hello = options_.hello;
@@ -264,6 +277,7 @@ class PeerConnection {
       if (!lane.hdl.invalid())
         hang_up(*self_, lane.hdl);
       lane.hdl.set_invalid();
+      lane.stream = Stream();
       lane.reader = FrameReader(kMaxHelloBytes);
       lane.queue.clear();
     }

@@ -19,6 +19,8 @@
 
 namespace kiwi {
 
+class NodeTls;
+
 struct PeerOptions {
   /// Our Hello to this peer: version, cluster, node, target, instance. Lane and reason are filled in.
   Hello hello;
@@ -40,6 +42,7 @@ struct PeerOptions {
   /// From an open connection to the answer to our Hello.
   std::chrono::milliseconds handshake_limit{5000};
   std::uint64_t jitter_seed = 0;
+  std::shared_ptr<const NodeTls> tls;  // null: TCP
 };
 
 /// A broker (IO thread) that dials at once and for ever, until it gets an exit message. It outlives neither

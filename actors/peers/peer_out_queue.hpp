@@ -6,11 +6,10 @@
 #include <deque>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace kiwi {
 
-/// Invariant: unsent_bytes() <= max(limit, the largest single frame).
+/// Invariant: unsent_bytes() <= max(limit, the largest single frame), plus what encoding has added.
 class PeerOutQueue {
  public:
   enum class Push {
@@ -30,11 +29,9 @@ class PeerOutQueue {
 
   /// The bytes to be sent next; empty: nothing waits. Valid until the next call.
   std::string_view front() const;
-  /// This many bytes of front() have left.
-  void left(std::size_t bytes);
-  /// Appends up to `room` bytes to `out`, which is the system's write buffer; they count as unsent until
-  /// sent().
-  void hand_over(std::vector<char>& out, std::uint64_t room);
+  /// This many bytes of front() are written. Of what they were encoded to, `buffered` bytes went into the
+  /// write buffers instead of the socket; those count as unsent until sent().
+  void written(std::size_t bytes, std::size_t buffered);
   /// The write buffers hold `remaining_bytes` now.
   void sent(std::uint64_t remaining_bytes);
 
@@ -43,7 +40,6 @@ class PeerOutQueue {
   void clear();
 
  private:
-  void take(std::size_t bytes);
   void reopen();
 
   std::uint64_t limit_bytes_;

@@ -6,12 +6,15 @@
 #include <utility>
 
 #include "actors/net/listener.hpp"
+#include "actors/net/node_tls.hpp"
 #include "actors/net/peer_socket.hpp"
+#include "actors/net/tls_acceptor.hpp"
 #include "actors/peers/peer_hello.hpp"
 #include "messages/codec.hpp"
 #include "messages/fault_points.hpp"
 #include "messages/frame_reader.hpp"
 #include "messages/limits.hpp"
+#include "messages/parse_address.hpp"
 
 namespace kiwi {
 namespace {
@@ -30,14 +33,21 @@ class Server {
 
   void start(PeerServerOptions options, ListeningSocket listening) {
     options_ = std::move(options);
+    if (const auto& tls = options_.tls; tls && tls->cluster() != TlsCluster::no)
+      handshakes_.emplace(
+          self_->system(),
+          TlsAcceptor::Options{.new_stream = [tls] { return tls->accept_peer(); },
+                               .accepted = [this](AcceptedConnection c) { greet(std::move(c)); },
+                               .allows_tcp = tls->cluster() != TlsCluster::yes,
+                               .port = listening.port,
+                               .log = options_.log});
     // Not CAF's doorman: it tells nobody when accept() fails, and tries again at once.
     ports_.start(self_->system(), [this] { accept(); });
     listener_.emplace(std::move(listening), ports_, 0, options_.log);
   }
 
   void accept() {
-    if (listener_ &&
-        listener_->accept([this](OwnedSocket socket) { accepted(self_->add_scribe(socket.release())); }))
+    if (listener_ && listener_->accept([this](OwnedSocket socket) { accepted(std::move(socket)); }))
       caf::delayed_anon_send(caf::actor_cast<caf::actor>(self_), Listener::kPause, caf::open_atom_v);
   }
 
@@ -46,18 +56,29 @@ class Server {
       listener_->resume();
   }
 
-  void accepted(caf::io::connection_handle hdl) {
+  void accepted(OwnedSocket socket) {
+    tune_peer_socket(socket.fd());
+    if (handshakes_)
+      handshakes_->add(std::move(socket), options_.max_greeting - greeting_.size());
+    else
+      greet({std::move(socket)});
+  }
+
+  void greet(AcceptedConnection connection) {
+    const auto hdl = self_->add_scribe(connection.socket.release());
     while (greeting_.size() >= options_.max_greeting)
       drop(greeting_.begin()->second, "too many connections that have not introduced themselves");
-    tune_peer_socket(fd_of(hdl));
     self_->configure_read(hdl, caf::io::receive_policy::at_most(kMaxHelloBytes));
     self_->ack_writes(hdl, true);
     auto serial = next_serial_++;
     Inbound fresh{serial, Phase::hello, FrameReader(kMaxHelloBytes), {}, 0, remote_address(fd_of(hdl))};
-    inbound_.insert_or_assign(hdl, std::move(fresh));
+    fresh.stream = std::move(connection.stream);
+    auto& in = inbound_.insert_or_assign(hdl, std::move(fresh)).first->second;
     greeting_.emplace(serial, hdl);
     caf::delayed_anon_send(caf::actor_cast<caf::actor>(self_), options_.greeting_limit, caf::tick_atom_v,
                            serial);
+    if (!connection.input.empty())
+      read_frames(hdl, in, connection.input);
   }
 
   void received(const caf::io::new_data_msg& m) {
@@ -70,11 +91,10 @@ class Server {
     if (in.phase == Phase::welcome &&
         (in.reads_long ? m.buf.size() < kShortReadBytes / 2 : m.buf.size() == kShortReadBytes))
       read_at_most(m.handle, in, !in.reads_long);
-    std::vector<FrameReader::Frame> frames;
-    auto fine = in.reader.feed({m.buf.data(), m.buf.size()}, frames);
-    if (!fine)
-      KIWI_MARK("frame.corrupt");
-    take(m.handle, in, std::move(frames), fine ? std::string() : fine.error().what);
+    if (const auto data = in.stream.decode({m.buf.data(), m.buf.size()}))
+      read_frames(m.handle, in, *data);
+    else
+      drop(m.handle, "TLS: " + in.stream.error());
   }
 
   void transferred(const caf::io::data_transferred_msg& m) {
@@ -104,6 +124,7 @@ class Server {
 
   void stop(const caf::error& reason) {
     listener_.reset();
+    handshakes_.reset();
     while (!inbound_.empty()) forget(inbound_.begin()->first);
     self_->quit(reason);
   }
@@ -124,12 +145,21 @@ class Server {
     std::uint8_t lane;
     std::string address;
     bool reads_long = false;
+    Stream stream = {};
   };
 
   void read_at_most(caf::io::connection_handle hdl, Inbound& in, bool long_reads) {
     in.reads_long = long_reads;
     self_->configure_read(hdl,
                           caf::io::receive_policy::at_most(long_reads ? kLongReadBytes : kShortReadBytes));
+  }
+
+  void read_frames(caf::io::connection_handle hdl, Inbound& in, std::string_view data) {
+    std::vector<FrameReader::Frame> frames;
+    auto fine = in.reader.feed(data, frames);
+    if (!fine)
+      KIWI_MARK("frame.corrupt");
+    take(hdl, in, std::move(frames), fine ? std::string() : fine.error().what);
   }
 
   /// What came in one read, up to the first error.
@@ -199,8 +229,9 @@ class Server {
       options_.log->warn("event=peer_refused node={} addr={} reason=\"{}\"", in.node.value, in.address,
                          verdict.refusal);
     }
-    auto frame = encode_frame(answer);
-    self_->write(hdl, frame.size(), frame.data());
+    const auto frame = encode_frame(answer);
+    const auto wire = in.stream.encode(frame);
+    self_->write(hdl, wire.size(), wire.data());
     self_->flush(hdl);
   }
 
@@ -233,6 +264,7 @@ class Server {
   PeerServerOptions options_;
   PollSet ports_;
   std::optional<Listener> listener_;
+  std::optional<TlsAcceptor> handshakes_;
   std::map<caf::io::connection_handle, Inbound> inbound_;
   // By serial, so oldest first: those that are not welcome.
   std::map<std::uint64_t, caf::io::connection_handle> greeting_;
@@ -269,6 +301,11 @@ tl::expected<PeerServer, std::string> spawn_peer_server(caf::actor_system& syste
   if (!listening)
     return tl::unexpected(listening.error());
   const auto port = listening->port;
+  if (!is_loopback(options.bind_address) && (!options.tls || options.tls->cluster() != TlsCluster::yes))
+    options.log->warn(
+        "event=raft_port_unprotected address={} help=\"whoever reaches this port can read and change all "
+        "data; use --tls-cluster yes, see docs/security.md\"",
+        options.bind_address);
   auto actor = system.middleman().spawn_broker(peer_server, std::move(options),
                                                std::make_shared<ListeningSocket>(std::move(*listening)));
   return PeerServer{actor, port};

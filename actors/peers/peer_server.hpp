@@ -23,6 +23,8 @@
 
 namespace kiwi {
 
+class NodeTls;
+
 struct PeerServerOptions {
   std::string bind_address = "127.0.0.1";
   std::uint16_t port = 0;  // 0: the system chooses
@@ -33,6 +35,8 @@ struct PeerServerOptions {
   std::chrono::milliseconds greeting_limit{5000};
   /// Connections that are not (yet) welcome. One more, and the oldest of them is closed.
   std::size_t max_greeting = 64;
+  /// Null: TCP. With TLS, a connection's Hello is read only after its certificate is verified.
+  std::shared_ptr<const NodeTls> tls;
 };
 
 struct PeerServer {

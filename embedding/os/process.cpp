@@ -82,6 +82,8 @@ std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& opt
   e->master_name = options.sentinel_master_name;
   e->acl = std::make_shared<Acl>(
       Acl::Options{options.passwords.requirepass, options.passwords.recovery_password, secret_number});
+  e->tls = !options.tls.cert_file.empty();
+  e->tls_cluster = kTlsClusterNames.at(static_cast<std::size_t>(options.tls.cluster));
   ConfigFacts facts;
   facts.cluster_enabled = e->cluster_enabled;
   facts.port = identity.address.redis_port;

@@ -70,6 +70,8 @@ using NodeApi = caf::typed_actor<
     // Subscriptions (kiwi/events.hpp).
     caf::reacts_to<AddSubscriber>, caf::reacts_to<RemoveSubscriber>>;
 
+class NodeTls;
+
 /// Owns a running node: its actors, ports and data directory. Must end before the actor_system.
 class Node {
  public:
@@ -99,6 +101,10 @@ class Node {
   /// What an own state machine lacks to keep the log bounded and to catch up any member. It is logged too.
   const std::vector<std::string>& machine_limitations() const { return machine_limitations_; }
 
+  /// Reads the files of NodeOptions::tls again, for new connections; blocks. Without TLS it does nothing.
+  /// After an error, caf::sec::invalid_argument with the cause, the old certificates stay in use.
+  caf::error reload_certificates() const;
+
   /// Begins a graceful shutdown, and returns at once: a leader transfers leadership, the ports close, what
   /// waits is answered, the state is flushed.
   void begin_stop() const;
@@ -113,6 +119,7 @@ class Node {
   caf::actor owner_;
   NodeApi api_;
   std::vector<std::string> machine_limitations_;
+  std::shared_ptr<NodeTls> tls_;
   std::shared_future<caf::error> ended_;
   std::unique_ptr<std::atomic<bool>> stopping_ = std::make_unique<std::atomic<bool>>();
 };

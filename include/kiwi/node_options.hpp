@@ -16,6 +16,7 @@
 #include "kiwi/types/ids.hpp"
 #include "kiwi/types/machine_factory.hpp"
 #include "kiwi/types/membership.hpp"
+#include "kiwi/types/tls_options.hpp"
 
 namespace spdlog {
 class logger;
@@ -84,6 +85,14 @@ struct NodeOptions {
   std::uint32_t idle_timeout_s = 0;     // --timeout; 0: none
   std::uint32_t tcp_keepalive_s = 300;  // 0: none
   PasswordOptions passwords;
+
+  // --- TLS, and the login at other nodes
+
+  /// The flags --tls-*. Node::reload_certificates reads the files again.
+  TlsOptions tls;
+  /// As whom Join logs in at other nodes' Redis ports. Empty: the default user, and this node's requirepass.
+  std::string masteruser;
+  std::string masterauth;
 
   // --- Raft
 

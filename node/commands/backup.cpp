@@ -75,9 +75,9 @@ CommandResult<Place> place_of(const BackupArguments& a) {
 
 /// The id of a snapshot that the node has just built, or built before and that is as new as what it had
 /// applied when it was asked.
-CommandResult<std::string> ask_for_snapshot(const Place& place) {
+CommandResult<std::string> ask_for_snapshot(const Place& place, const NodeAccess& access) {
   const auto began = Clock::now();
-  const auto answer = redis_call(place.host, place.port, {"RAFT.SNAPSHOT"}, [&] {
+  const auto answer = redis_call(place.host, place.port, access, {"RAFT.SNAPSHOT"}, [&] {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(Clock::now() - began).count();
     std::fprintf(stderr, "kiwi-node: the node builds a snapshot, %lld s\n", static_cast<long long>(seconds));
   });
@@ -97,7 +97,7 @@ CommandResult<std::string> stage_snapshot(const BackupArguments& a, const Place&
   for (int i = 0; i < kTries; ++i) {
     if (i > 0)
       std::this_thread::sleep_for(kPause);
-    const auto id = ask_for_snapshot(place);
+    const auto id = ask_for_snapshot(place, a.access);
     if (!id) {
       error = id.error();
       if (error.text.find("says") == std::string::npos)

@@ -26,6 +26,19 @@ void define_inspect(CLI::App& app, InspectArguments& a) {
   sub->footer(kExitCodes);
 }
 
+void define_access(CLI::App& sub, NodeAccess& a) {
+  sub.add_option("--user", a.credentials.user, "ACL user at the running node")->option_text("NAME");
+  sub.add_option("--pass", a.credentials.password,
+                 "Password; the variable REDISCLI_AUTH gives it without showing it to other users")
+      ->envname("REDISCLI_AUTH")
+      ->option_text("PASSWORD");
+  sub.add_flag("--tls", a.tls, "Connect with TLS and verify the host name; the next three flags imply it");
+  sub.add_option("--cacert", a.ca_cert_file, "CAs that verify the node (default: the system's)")
+      ->option_text("FILE");
+  sub.add_option("--cert", a.cert_file, "Client certificate")->option_text("FILE");
+  sub.add_option("--key", a.key_file, "Its private key")->option_text("FILE");
+}
+
 void define_backup(CLI::App& app, BackupArguments& a) {
   auto* sub =
       app.add_subcommand("backup", "Writes the state of a running or stopped node on this host to a folder");
@@ -39,6 +52,7 @@ void define_backup(CLI::App& app, BackupArguments& a) {
       ->transform(with_fractions(CLI::AsSizeValue(false)))
       ->option_text("SIZE")
       ->default_str("0");
+  define_access(*sub, a.access);
   sub->footer(kExitCodes);
 }
 

@@ -7,15 +7,20 @@
 
 #include <cerrno>
 #include <charconv>
+#include <chrono>
 #include <cstring>
 #include <optional>
 #include <string_view>
+#include <utility>
+
+#include "actors/net/tls_context.hpp"
 
 namespace kiwi {
 namespace {
 
 constexpr std::size_t kMostReplyBytes = 1u << 20;
 constexpr int kMostNesting = 8;
+constexpr std::chrono::seconds kTlsHandshakeLimit{10};
 
 class Socket {
  public:
@@ -54,14 +59,13 @@ CommandResult<Socket> connect_to(const std::string& host, std::uint16_t port) {
   return std::move(*connected);
 }
 
-bool send_all(int file, std::string_view bytes) {
+void send_all(int file, std::string_view bytes) {
   while (!bytes.empty()) {
     const auto sent = ::send(file, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (sent <= 0)
-      return false;
+      return;
     bytes.remove_prefix(static_cast<std::size_t>(sent));
   }
-  return true;
 }
 
 /// RESP2, as far as a node answers with it here. Starts anew whenever more bytes have come.
@@ -116,41 +120,94 @@ class Reader {
   std::string_view rest_;
 };
 
-}  // namespace
+CommandResult<Stream> stream_to(const std::string& host, const NodeAccess& access) {
+  if (!access.tls && access.ca_cert_file.empty() && access.cert_file.empty() && access.key_file.empty())
+    return Stream();
+  const auto context = TlsContext::load({"--cert", access.cert_file}, {"--key", access.key_file},
+                                        {{"--cacert", access.ca_cert_file}});
+  if (!context)
+    return command_failed(kExitUsage, context.error());
+  return context->connect(host);
+}
 
-CommandResult<RedisAnswer> redis_call(const std::string& host, std::uint16_t port,
-                                      const std::vector<std::string>& command,
-                                      const std::function<void()>& waiting) {
-  const auto where = "the node at " + host + ":" + std::to_string(port);
-  auto socket = connect_to(host, port);
-  if (!socket)
-    return tl::unexpected(socket.error());
-  std::string bytes = "*" + std::to_string(command.size()) + "\r\n";
-  for (const auto& word : command) bytes += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
-  if (!send_all(socket->file(), bytes))
-    return command_failed(kExitNoAnswer, where + " closed the connection");
-  std::string come;
-  for (;;) {
-    pollfd ready{socket->file(), POLLIN, 0};
+class NodeConnection {
+ public:
+  NodeConnection(Socket socket, Stream stream, std::string where)
+      : socket_(std::move(socket)), stream_(std::move(stream)), where_(std::move(where)) {}
+
+  CommandResult<RedisAnswer> call(const std::vector<std::string>& command,
+                                  const std::function<void()>& waiting) {
+    // An error of sending is met again by reading, after the alert that may explain it.
+    send_all(socket_.file(), stream_.encode(resp_command(command)));
+    for (std::string come;;) {
+      if (const auto received = receive(come, waiting); !received)
+        return tl::unexpected(received.error());
+      RedisAnswer answer;
+      const auto outcome = Reader(come).read(answer);
+      if (outcome == Reader::Outcome::done)
+        return answer;
+      if (outcome == Reader::Outcome::bad || come.size() > kMostReplyBytes)
+        return failed(" does not speak the Redis protocol");
+    }
+  }
+
+  tl::unexpected<CommandError> failed(const std::string& what) const {
+    return command_failed(kExitNoAnswer, where_ + what);
+  }
+
+ private:
+  /// Appends what comes within a second.
+  CommandResult<void> receive(std::string& come, const std::function<void()>& waiting) {
+    if (!stream_.established() && std::chrono::steady_clock::now() - connected_ > kTlsHandshakeLimit)
+      return failed(" does not answer the TLS handshake");
+    pollfd ready{socket_.file(), POLLIN, 0};
     const int polled = ::poll(&ready, 1, 1000);
     if (polled < 0 && errno != EINTR)
       return command_failed(kExitNoAnswer, std::string("poll: ") + std::strerror(errno));
     if (polled <= 0) {
-      waiting();
-      continue;
+      if (stream_.established())
+        waiting();
+      return {};
     }
     char piece[4096];
-    const auto got = ::recv(socket->file(), piece, sizeof piece, 0);
+    const auto got = ::recv(socket_.file(), piece, sizeof piece, 0);
     if (got <= 0)
-      return command_failed(kExitNoAnswer, where + " closed the connection before it answered");
-    come.append(piece, static_cast<std::size_t>(got));
-    RedisAnswer answer;
-    const auto outcome = Reader(come).read(answer);
-    if (outcome == Reader::Outcome::done)
-      return answer;
-    if (outcome == Reader::Outcome::bad || come.size() > kMostReplyBytes)
-      return command_failed(kExitNoAnswer, where + " does not speak the Redis protocol");
+      return failed(" closed the connection before it answered; if it uses TLS, see --tls and --cert");
+    const auto data = stream_.decode({piece, static_cast<std::size_t>(got)});
+    send_all(socket_.file(), stream_.encode({}));
+    if (!data)
+      return failed(": TLS: " + stream_.error());
+    come += *data;
+    return {};
   }
+
+  Socket socket_;
+  Stream stream_;
+  std::string where_;
+  std::chrono::steady_clock::time_point connected_ = std::chrono::steady_clock::now();
+};
+
+}  // namespace
+
+CommandResult<RedisAnswer> redis_call(const std::string& host, std::uint16_t port, const NodeAccess& access,
+                                      const std::vector<std::string>& command,
+                                      const std::function<void()>& waiting) {
+  auto stream = stream_to(host, access);
+  if (!stream)
+    return tl::unexpected(stream.error());
+  auto socket = connect_to(host, port);
+  if (!socket)
+    return tl::unexpected(socket.error());
+  NodeConnection node(std::move(*socket), std::move(*stream),
+                      "the node at " + host + ":" + std::to_string(port));
+  CommandResult<RedisAnswer> answer;
+  if (!access.credentials.empty())
+    answer = node.call(access.credentials.auth_command(), [] {});
+  if (answer && (!answer->is_error || needs_no_auth(answer->words.front())))
+    answer = node.call(command, waiting);
+  if (answer && answer->is_error && denies_access(answer->words.front()))
+    return node.failed(" denies access (see --user and REDISCLI_AUTH): " + answer->words.front());
+  return answer;
 }
 
 }  // namespace kiwi

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "node/commands/command_error.hpp"
+#include "node/commands/redis_call.hpp"
 
 namespace kiwi {
 
@@ -21,6 +22,7 @@ struct BackupArguments {
   std::string to;
   std::string address;           // HOST:REDISPORT[@...]; empty: what the directory says
   std::uint64_t rate_bytes = 0;  // copied in a second; 0: no limit
+  NodeAccess access;
 };
 CommandResult<int> run_backup(const BackupArguments& arguments);
 

@@ -67,6 +67,8 @@ LAYERS = {
 }
 # Single files that may include more than their folder.
 EXTRA = {
+    "actors/net/stream.cpp": {"openssl/"},
+    "actors/net/tls_context.cpp": {"openssl/"},
     "messages/codec.cpp": {"cereal/", "xxhash.h"},
     "messages/codec_archives.hpp": {"cereal/"},
     "messages/content_hash.cpp": {"xxhash.h"},

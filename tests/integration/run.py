@@ -67,6 +67,8 @@ TESTS = [
     Test("write_before_read", 400, in_quick=False, lane="waits"),
     Test("connections", 180, in_quick=False, lane="waits"),
     Test("bad_peers", 180, in_quick=False),
+    Test("tls_clients", 240, in_quick=False, lane="waits"),
+    Test("tls_cluster", 400, in_quick=False, lane="waits"),
     Test("bad_disk", 600, in_quick=False, lane="waits"),
     Test("catch_up", 240),
     Test("all_threads_at_work", 600, in_quick=False),

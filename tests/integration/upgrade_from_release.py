@@ -15,6 +15,8 @@ from kiwi.check import eventually, expect, expect_equal, run
 from kiwi.cluster import Cluster, kiwi_node
 from kiwi.load import Load
 from kiwi.members import on_leader
+from kiwi.snapshots import expect_same_data
+from kiwi.tls import move_to, temporary_pki
 
 BUILD_RELEASE = os.path.join(releases.FOLDER, "..", "..", "scripts", "build_release.sh")
 SHORT_LOG = ["--log-keep", "64KiB", "--log-laggard", "128KiB"]
@@ -81,9 +83,26 @@ def upgrade(old, seed):
         print(f"  {load.summary()}")
 
 
+def accept_tls_beside(old, seed):
+    """The upgrade may be the first of the three restarts that lead to TLS."""
+    with temporary_pki() as pki, Cluster(3, start=False) as cluster:
+        for node in cluster.nodes:
+            node.program = old
+        cluster.start()
+        with Load([node.redis_port for node in cluster.nodes], 4, seed, timeout=10.0) as load:
+            for node in cluster.nodes[:2]:
+                node.program = kiwi_node()
+                move_to("accept", node, cluster, pki, load)
+        expect_same_data(cluster)
+        with cluster.wait_leader().connect(60.0) as connection:
+            expect_equal(load.problems(connection)[:3], [], "problems")
+
+
 def main(options):
     for release in releases.releases():
-        upgrade(subprocess.check_output([BUILD_RELEASE, release], text=True).strip(), options.seed)
+        old = subprocess.check_output([BUILD_RELEASE, release], text=True).strip()
+        upgrade(old, options.seed)
+        accept_tls_beside(old, options.seed)
 
 
 if __name__ == "__main__":

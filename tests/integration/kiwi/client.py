@@ -20,13 +20,16 @@ class TimedOut(Exception):
 
 
 class Connection:
-    def __init__(self, port, host="127.0.0.1", timeout=5.0):
+    def __init__(self, port, host="127.0.0.1", timeout=5.0, tls=None):
+        """`tls`: an ssl.SSLContext."""
         self.address = (host, port)
         self.timeout = timeout
         self.buffer = bytearray()
         self.offset = 0
         try:
             self.socket = socket.create_connection(self.address, timeout=timeout)
+            if tls:
+                self.socket = tls.wrap_socket(self.socket, server_hostname=host)
         except OSError as error:
             raise ConnectionLost(f"connect to port {port}: {error}") from error
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

@@ -35,6 +35,8 @@ class Node:
         self.process = None
         self.limit_file_bytes = None
         self.program = None  # kiwi_node()
+        self.tls = None  # the ssl.SSLContext of its clients
+        self.password = None
 
     @property
     def address(self):
@@ -61,7 +63,10 @@ class Node:
         return self.process is not None and self.process.running()
 
     def connect(self, timeout=5.0):
-        return Connection(self.redis_port, host=self.host, timeout=timeout)
+        connection = Connection(self.redis_port, host=self.host, timeout=timeout, tls=self.tls)
+        if self.password:
+            connection.call("AUTH", self.password)
+        return connection
 
     def wait_port(self, seconds=20.0):
         def connects():

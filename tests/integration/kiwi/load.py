@@ -14,9 +14,10 @@ from .client import Connection, ConnectionLost, TimedOut, attempt
 class Seeker:
     """Finds a node that serves, by MOVED and by trying; never re-sends a command."""
 
-    def __init__(self, ports, rng, timeout, hosts=None):
+    def __init__(self, ports, rng, timeout, hosts=None, tls=None):
         self.ports = ports  # the caller may add and remove some meanwhile
         self.hosts = hosts or {}  # of ports that are not at 127.0.0.1
+        self.tls = {} if tls is None else tls  # as Load.tls
         self.rng = rng
         self.timeout = timeout
         self.port = self.ports[0]
@@ -36,7 +37,7 @@ class Seeker:
         if self.connection is None:
             try:
                 self.connection = Connection(self.port, host=self.hosts.get(self.port, "127.0.0.1"),
-                                             timeout=self.timeout)
+                                             timeout=self.timeout, tls=self.tls.get(self.port))
             except (ConnectionLost, TimedOut):
                 self.elsewhere()
                 return None
@@ -67,7 +68,7 @@ class Writer(threading.Thread):
         return f"register:{self.number}"
 
     def run(self):
-        seeker = Seeker(self.load.ports, self.rng, self.load.timeout, self.load.hosts)
+        seeker = Seeker(self.load.ports, self.rng, self.load.timeout, self.load.hosts, self.load.tls)
         count = 0
         while not self.load.stop_asked.is_set():
             count += 1
@@ -125,6 +126,7 @@ class Load:
     def __init__(self, ports, writers, seed, timeout=2.0, hosts=None):
         self.ports = list(ports)
         self.hosts = hosts
+        self.tls = {}  # port -> ssl.SSLContext, of the ports that speak TLS; may change meanwhile
         self.seed = seed
         self.timeout = timeout
         self.stop_asked = threading.Event()

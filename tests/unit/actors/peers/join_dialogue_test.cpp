@@ -46,6 +46,14 @@ TEST(JoinDialogue, AStatusIsTheEndAndARefusalForGoodNamesWhoRefused) {
   EXPECT_EQ(no.problem, "a:1 refuses: id 4 belonged to a removed node");
 }
 
+TEST(JoinDialogue, DeniedAccessIsTheEndAndNamesTheFlags) {
+  for (const std::string error : {"NOAUTH log in", "WRONGPASS no", "NOPERM not this"}) {
+    const auto next = JoinDialogue(request(), 0ms).answered("-" + error, 1ms);
+    EXPECT_TRUE(next.over);
+    EXPECT_EQ(next.problem, "a:1 refuses: " + error + " (see --masteruser and --masterauth)");
+  }
+}
+
 TEST(JoinDialogue, FollowsMovedAtOnceAndComesBackToItsTargetsAfterwards) {
   JoinDialogue dialogue(request(), 0ms);
   auto next = dialogue.answered("-MOVED 0 leader:9", 1ms);

@@ -16,13 +16,14 @@ TEST(PeerOutQueue, HandsOverInPiecesAndInOrder) {
   PeerOutQueue queue(100);
   EXPECT_EQ(queue.push("hello "), Push::queued);
   EXPECT_EQ(queue.push("world"), Push::queued);
-  std::vector<char> out;
-  queue.hand_over(out, 4);
-  EXPECT_EQ(std::string(out.begin(), out.end()), "hell");
+  EXPECT_EQ(queue.front(), "hello ");
+  queue.written(4, 4);
+  EXPECT_EQ(queue.front(), "o ");
   EXPECT_EQ(queue.handed_bytes(), 4u);
-  queue.hand_over(out, 4);
-  queue.hand_over(out, 100);
-  EXPECT_EQ(std::string(out.begin(), out.end()), "hello world");
+  queue.written(2, 2);
+  EXPECT_EQ(queue.front(), "world");
+  queue.written(5, 5);
+  EXPECT_EQ(queue.front(), "");
   EXPECT_EQ(queue.unsent_bytes(), 11u);
   queue.sent(3);
   EXPECT_EQ(queue.unsent_bytes(), 3u);
@@ -36,8 +37,7 @@ TEST(PeerOutQueue, AFullQueueSaysSoOnceAndTakesAgainWhenHalfIsSent) {
   EXPECT_EQ(queue.push(std::string(41, 'b')), Push::dropped_first);
   EXPECT_TRUE(queue.full());
   EXPECT_EQ(queue.push("c"), Push::dropped);  // it would fit, but order and reports matter more
-  std::vector<char> out;
-  queue.hand_over(out, 1000);
+  queue.written(60, 60);
   queue.sent(51);
   EXPECT_TRUE(queue.full());
   queue.sent(50);
