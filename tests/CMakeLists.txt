@@ -4,3 +4,4 @@ foreach(part messages raft storage statemachine server actors embedding node lab
   endif()
 endforeach()
 include(integration/package/test.cmake)
+add_subdirectory(integration/host)

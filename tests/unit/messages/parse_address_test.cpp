@@ -31,6 +31,12 @@ TEST(ParseAddress, AnIpv6AddressAloneIsNotTakenForHostAndPort) {
     EXPECT_FALSE(parse_host_port(text)) << text;
 }
 
+TEST(ParseAddress, OnlyAnotherMemberMayLackARedisPort) {
+  EXPECT_EQ(parse_member_address("a:0@2").value(), (NodeAddress{"a", 0, 2}));
+  EXPECT_FALSE(parse_address("a:0@2"));
+  for (const char* text : {"a:1@0", "a:0@0", "a:@2"}) EXPECT_FALSE(parse_member_address(text)) << text;
+}
+
 TEST(ParseAddress, Wildcards) {
   for (const char* host : {"0.0.0.0", "0", "::", "0:0:0:0:0:0:0:0"}) EXPECT_TRUE(is_wildcard(host)) << host;
   for (const char* host : {"", "127.0.0.1", "::1", "0.example"}) EXPECT_FALSE(is_wildcard(host)) << host;

@@ -4,7 +4,6 @@ kiwi_test(node_test
     node_log_test.cpp
     options_test.cpp
     os/heap_gauge_test.cpp
-    os/memory_limit_test.cpp
     os/trim_pace_test.cpp
     repeat_limit_test.cpp
     ${PROJECT_SOURCE_DIR}/node/version.cpp

@@ -8,6 +8,8 @@ namespace {
 TEST(Refusal, EachKindHasItsCode) {
   const NodeAddress leader{"10.0.0.2", 7002, 17002};
   EXPECT_EQ(wire(refusal(AnswerKind::not_leader, leader, 12182)), "-MOVED 12182 10.0.0.2:7002\r\n");
+  EXPECT_EQ(wire(refusal(AnswerKind::not_leader, {"a", 0, 2}, 1)),
+            "-CLUSTERDOWN the leader has no Redis port\r\n");
   EXPECT_EQ(wire(refusal(AnswerKind::no_leader, {}, 1)),
             "-CLUSTERDOWN The cluster is down: no leader is known\r\n");
   EXPECT_EQ(wire(refusal(AnswerKind::no_cluster, {}, 0)),
