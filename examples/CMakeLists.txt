@@ -16,3 +16,5 @@ target_precompile_headers(counter_machine REUSE_FROM embedded_redis)
 # Its own CMakeLists.txt is for builds outside this tree.
 kiwi_example(lock_service lock_service/main.cpp)
 target_precompile_headers(lock_service REUSE_FROM embedded_redis)
+kiwi_example(watch_changes watch_changes.cpp)
+target_precompile_headers(watch_changes REUSE_FROM embedded_redis)

@@ -192,9 +192,8 @@ void define_process(CLI::App& app, ProgramOptions& o, Raw& raw) {
   app.add_flag("--version", raw.version, "Print the version and exit");
 }
 
-/// One definition of every flag; the environment and the config file's lines go through the same one.
-void define(CLI::App& app, ProgramOptions& o, Raw& raw) {
-  define_identity(app, o, raw);
+/// These can set nothing but NodeOptions, so applications have every one of them too.
+void define_node(CLI::App& app, NodeOptions& o) {
   define_clients(app, o);
   define_discovery(app, o);
   define_password_flags(app, o.passwords);
@@ -202,6 +201,12 @@ void define(CLI::App& app, ProgramOptions& o, Raw& raw) {
   define_raft(app, o);
   define_storage(app, o);
   define_log_retention(app, o);
+}
+
+/// One definition of every flag; the environment and the config file's lines go through the same one.
+void define(CLI::App& app, ProgramOptions& o, Raw& raw) {
+  define_identity(app, o, raw);
+  define_node(app, o);
   define_process(app, o, raw);
   for_each_bounded_option([&app](const auto& bounds) {
     if (bounds.flag != nullptr)
@@ -327,6 +332,16 @@ std::vector<std::string> setting_keys() {
   for (const auto* option : app.get_options())
     if (option->get_single_name() != "version")
       keys.push_back(option->get_single_name());
+  return keys;
+}
+
+std::vector<std::string> keys_outside_node_options() {
+  CLI::App app;
+  NodeOptions o;
+  define_node(app, o);
+  auto keys = setting_keys();
+  std::erase_if(keys,
+                [&app](const std::string& key) { return app.get_option_no_throw("--" + key) != nullptr; });
   return keys;
 }
 

@@ -37,6 +37,8 @@ tl::expected<ProgramOptions, Usage> parse_options(const std::vector<std::string>
 
 /// The flags without their dashes, except those that only print something.
 std::vector<std::string> setting_keys();
+/// Those of them whose definition can reach more than NodeOptions. A test accounts for each.
+std::vector<std::string> keys_outside_node_options();
 
 /// "1=HOST:PORT@PORT,2=...", with or without blanks between the parts.
 tl::expected<std::vector<Member>, std::string> parse_cluster(const std::string& text);

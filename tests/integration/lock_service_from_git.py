@@ -12,7 +12,8 @@ def main(_):
         project = shutil.copytree(os.path.join(ROOT, "examples", "lock_service"), os.path.join(folder, "application"))
         build = configure(project, "-DKIWI_GIT_URL=" + git_url_of_this_tree(folder), "-DCMAKE_UNITY_BUILD=ON")
         output_of("ninja", "-C", build, "-j", str(os.cpu_count()))
-        expect_equal(output_of("find", "_deps/kiwi-build", "-type", "f", "-executable", cwd=build), "", "programs of Kiwi")
+        programs = output_of("find", "_deps/kiwi-build", "-type", "f", "-executable", cwd=build)
+        expect_equal(programs, "", "programs of Kiwi")
         print(output_of(os.path.join(build, "lock_service"), os.path.join(folder, "data")), end="")
 
 

@@ -70,7 +70,8 @@ def main(_):
         process.start().wait_port(60)
         running.enter_context(silent.opened(first))
         running.enter_context(serving.opened(first))
-        eventually(60, "feature level 3", lambda: all(n.info()["raft_feature_level"] == "3" for n in (process, serving)))
+        for node in (process, serving):
+            eventually(60, "feature level 3", lambda n=node: n.info()["raft_feature_level"] == "3")
         a_redis_port_has_the_defaults_of_a_node(serving)
 
         count = 0

@@ -1,5 +1,5 @@
-"""add_subdirectory and FetchContent give kiwi::kiwi, would build nothing else, and leave the host project's settings alone.
-Only configures; lock_service_from_git.py builds."""
+"""add_subdirectory and FetchContent give kiwi::kiwi, would build nothing else, and leave the host project's
+settings alone. Only configures; lock_service_from_git.py builds."""
 import os
 import re
 import tempfile

@@ -1,5 +1,6 @@
 #include "node/options.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -39,6 +40,18 @@ TEST(Options, ChoicesTakeAnyLetterCase) {
   EXPECT_EQ(options_of({"--log-level", "WARN"}).log_level, "warn");
   EXPECT_EQ(options_of({"--log-level", "Warning"}).log_level, "warn");
   EXPECT_EQ(options_of({"--read-mode", "Lease"}).read_mode, ReadMode::lease);
+}
+
+// A new flag goes into define_node(), and its value into NodeOptions.
+TEST(Options, ApplicationsHaveEveryFlagButThoseOfTheProcess) {
+  const NodeOptions o = options_of({"--id", "2", "--dir", "d", "--address", "a:1@2", "--initial-cluster",
+                                    "2=a:1@2", "--cluster-token", "t", "--background-nice", "3"});
+  EXPECT_EQ(o.initial_cluster, std::vector{(Member{o.id, o.address.value_or(NodeAddress())})});
+  EXPECT_EQ(std::tie(o.dir, o.cluster_token, o.background_nice), std::tuple("d", "t", 3u));
+  EXPECT_THAT(
+      keys_outside_node_options(),
+      testing::UnorderedElementsAre("id", "dir", "address", "initial-cluster", "cluster-token",
+                                    "background-nice", "config", "log-level", "log-file", "worker-threads"));
 }
 
 TEST(Options, TheMemberListTakesBlanks) {
