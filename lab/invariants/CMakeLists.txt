@@ -11,4 +11,4 @@ kiwi_library(lab_invariants
     resource_checks.cpp
     state_checks.cpp
     texts.cpp
-  LINK kiwi::raft kiwi::messages tl::expected)
+  LINK kiwi::statemachine kiwi::raft kiwi::messages tl::expected)
