@@ -93,11 +93,6 @@ tl::expected<std::vector<ServerConfig::Change>, Reply> ServerConfig::changes_of(
       return tl::unexpected(set_failed(name, "duplicate parameter"));
     changes.push_back({parameter, lower(name), args[i + 1].view()});
   }
-  const auto sets = [&](std::string_view name) {
-    return std::ranges::count(changes, name, &Change::name) != 0;
-  };
-  if (sets(kPasswordParameter) && sets(kKeyspaceEventsParameter))  // each is a log entry of its own
-    return tl::unexpected(set_failed(kPasswordParameter, "set notify-keyspace-events by another command"));
   for (auto& change : changes) {
     auto value = check(*change.parameter, change.text);
     if (!value)

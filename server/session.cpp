@@ -201,10 +201,15 @@ Step Session::config(const CommandSpec& spec, const RedisCommand& command) {
       return NeedStatus{.with_stats = true, .holds = true};
     return reply_now(settings.get(command, {}, !environment_->acl->is_open()));
   }
-  if (const auto classes = settings.keyspace_events_in(command))
+  const auto classes = settings.keyspace_events_in(command);
+  if (const auto password = settings.password_in(command)) {
+    auto request = default_password_request(password->empty() ? "" : hash_new_password(*password));
+    if (classes)
+      request.args.push_back(Bytes::copy_of(*classes));
+    return ReplicateConfig{std::move(request)};
+  }
+  if (classes)
     return ReplicateConfig{keyspace_events_request(*classes)};
-  if (const auto password = settings.password_in(command))
-    return ReplicateConfig{default_password_request(password->empty() ? "" : hash_new_password(*password))};
   return reply_now(settings.set(command));
 }
 

@@ -27,7 +27,7 @@ ConnectionRequest connection_request_of(const RedisCommand& command) {
     return ConnectionRequest::watch;
   if (size == 2 && is_word(name, "unwatch"))
     return ConnectionRequest::unwatch;
-  if (size == 3 && is_word(name, "config"))
+  if ((size == 3 || size == 4) && is_word(name, "config"))
     return ConnectionRequest::default_password;
   return size == 2 && is_word(name, "config") ? ConnectionRequest::keyspace_events : ConnectionRequest::none;
 }

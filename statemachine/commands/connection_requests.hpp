@@ -8,7 +8,8 @@
 //   EXEC watcher n request...     the replies, or a nil array if fewer than n WATCHes of the watcher hold.
 //                                 Without a watcher (empty) it may be a query.
 //   CONFIG classes                +OK: sets notify-keyspace-events (transaction/key_event.hpp)
-//   CONFIG requirepass hash       +OK: the default user's only password; none if the hash is empty
+//   CONFIG requirepass hash       +OK: the default user's only password; none if the hash is empty.
+//                                 Classes may follow, so that one CONFIG SET is one entry.
 //
 // A watcher's name stands for one connection's watches from its first WATCH to their end, and is never used
 // again by any node.

@@ -57,11 +57,17 @@ Reply run_queued(Transaction& tx, const RedisCommand& exec) {
 }
 
 Reply set_keyspace_events(Transaction& tx, const RedisCommand& command) {
-  const auto setting = parse_keyspace_events(command.args[1].view());
+  const auto setting = parse_keyspace_events(command.args.back().view());
   if (!setting)
     fail_syntax();
   tx.set_keyspace_events(*setting);
   return Reply::ok();
+}
+
+Reply set_password_and_events(Transaction& tx, const RedisCommand& command) {
+  if (command.args.size() == 4)
+    set_keyspace_events(tx, command);
+  return set_default_password(tx, command);
 }
 
 Reply run_as_config_set(Transaction& tx, Handler handler, const RedisCommand& request) {
@@ -146,7 +152,7 @@ Reply RedisMachine::Impl::run(Transaction& tx, const RedisCommand& command, Inde
       case ConnectionRequest::keyspace_events:
         return run_as_config_set(tx, set_keyspace_events, command);
       case ConnectionRequest::default_password:
-        return run_as_config_set(tx, set_default_password, command);
+        return run_as_config_set(tx, set_password_and_events, command);
     }
     return execute(tx, command);
   } catch (const OverBudget& over) {

@@ -41,8 +41,9 @@ def a_change_binds_at_once(options):
     with plain(first) as operator, plain(second) as early:
         expect_equal(early.call("PING"), "PONG", "without a password")
         ok(operator, "ACL", "SETUSER", "admin", "on", ">" + ADMIN, "~*", "&*", "+@all")
-        expect_equal(operator.pipeline([("CONFIG", "SET", "requirepass", DEFAULT), ("GET", "k")]), ["OK", None],
-                     "who sets the password stays in")
+        both = ("CONFIG", "SET", "requirepass", DEFAULT, "notify-keyspace-events", "Kx")
+        expect_equal(operator.pipeline([both, ("GET", "k")]), ["OK", None], "who sets the password stays in")
+        expect_equal(operator.call("CONFIG", "GET", "notify-keyspace-events")[1], b"xK", "the other parameter")
         fails(early, "NOAUTH", "SET", "k", "v")
         fails(operator, "Syntax error", "ACL", "SETUSER", "app", APP)
         replies = operator.pipeline([("MULTI",), ("ACL", "SETUSER", "app", "on", ">" + APP, "~app:*", "&news", "+@all",
