@@ -120,7 +120,7 @@ def the_environment_is_between_file_and_command_line(_):
 
 def every_flag_has_a_variable(_):
     """Flags that take any text cannot be given a wrong one."""
-    flags = re.findall(r"^  --([\w-]+) (?!TEXT|FILE|DATADIR|ADDR)[A-Z]", command("--help"), re.MULTILINE)
+    flags = re.findall(r"^  --([\w-]+) (?!TEXT|PASSWORD|FILE|DATADIR|ADDR)[A-Z]", command("--help"), re.MULTILINE)
     expect(len(flags) > 15, f"flags: {flags}")
     with Cluster(1, start=False) as cluster:
         for flag in flags:
