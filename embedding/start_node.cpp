@@ -233,6 +233,10 @@ caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions
   const auto tls = NodeTls::load(options.tls, options.log);
   if (!tls)
     return invalid_option(tls.error());
+  if (!options.masterauth.empty() && options.passwords.requirepass.empty())
+    options.log->warn(
+        "event=masterauth_exposed help=\"until this node has joined, any client can have it send "
+        "--masterauth to any address; set --requirepass\"");
   auto opened = open_data(options, hooks);
   if (!opened)
     return to_caf_error(opened.error());

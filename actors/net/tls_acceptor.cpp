@@ -32,8 +32,7 @@ TlsAcceptor::TlsAcceptor(caf::actor_system& system, Options options)
 }
 
 void TlsAcceptor::add(OwnedSocket socket, std::size_t room) {
-  while (handshakes_.size() >= room + kSpareConnections)
-    fail(handshakes_.begin()->first, "too many connections");
+  while (handshakes_.size() >= room + kSpareConnections) fail(least_promising(), "too many connections");
   const auto id = ++last_id_;
   if (!sockets_.add(socket.fd(), id, EPOLLIN))
     return;
@@ -41,6 +40,16 @@ void TlsAcceptor::add(OwnedSocket socket, std::size_t room) {
     run_timer(true);
   auto address = remote_address(socket.fd());
   handshakes_.emplace(id, Handshake{std::move(socket), std::move(address), now_s_});
+}
+
+/// Connections that only stay silent cost their sender nothing, so they must not displace a begun handshake.
+/// Newcomers keep the spare places, or stalled handshakes could leave them no time to speak.
+PollSet::Tag TlsAcceptor::least_promising() const {
+  if (handshakes_.size() - begun_.size() >= kSpareConnections)
+    for (const auto& [id, handshake] : handshakes_)
+      if (!handshake.stream)
+        return id;
+  return handshakes_.begin()->first;
 }
 
 void TlsAcceptor::look() {

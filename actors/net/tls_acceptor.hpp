@@ -55,7 +55,7 @@ class TlsAcceptor {
 
   TlsAcceptor(caf::actor_system& system, Options options);
 
-  /// `room`: how many more connections the port may have. Beyond it the oldest handshake is closed.
+  /// `room`: how many more connections the port may have. Beyond it an older one is closed.
   void add(OwnedSocket socket, std::size_t room);
 
  private:
@@ -67,6 +67,7 @@ class TlsAcceptor {
     std::optional<Stream> stream = {};  // from then on
   };
 
+  PollSet::Tag least_promising() const;
   void look();
   void step(PollSet::Tag id);
   void begin(PollSet::Tag id, std::string_view bytes);

@@ -135,6 +135,8 @@ std::shared_ptr<SSL_CTX> new_context() {
   if (SSL_CTX_get_min_proto_version(context) < TLS1_2_VERSION)  // the system's policy may ask for more
     SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION);
+  // The client chooses the group, and a finite-field one would cost the IO thread tens of milliseconds.
+  SSL_CTX_set1_groups_list(context, "X25519:P-256:P-384");
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 0);
   // The chain is sent as the file has it. OpenSSL would build one from the CAs in every handshake.

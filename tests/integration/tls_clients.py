@@ -7,8 +7,10 @@ import shutil
 import signal
 import socket
 import ssl
+import subprocess
 import time
 import warnings
+from unittest import mock
 
 from kiwi import resp
 from kiwi.check import eventually, expect, expect_equal, run, run_cases
@@ -88,6 +90,16 @@ def tls_1_2_is_the_oldest_version(options):
     eventually(10.0, "the log says why", lambda: logged(options.node, "unsupported protocol"))
 
 
+def finite_field_groups_are_not_offered(options):
+    # OpenSSL's own defaults, which a system's configuration may narrow.
+    with mock.patch.dict(os.environ, OPENSSL_CONF=os.devnull), options.pki.cluster(1) as cluster:
+        for group, agreed in (("X25519", True), ("ffdhe8192", False)):
+            said = subprocess.run(["openssl", "s_client", "-tls1_3", "-groups", group, "-connect",
+                                   f"127.0.0.1:{cluster.nodes[0].redis_port}"], stdin=subprocess.DEVNULL,
+                                  capture_output=True, text=True, timeout=60, check=False).stdout
+            expect_equal("Server Temp Key" in said, agreed, f"a key exchange with {group}")
+
+
 def certificates_can_be_optional(options):
     pki = options.pki
     for mode, foreign_gets_in in (("optional", False), ("no", True)):
@@ -156,8 +168,12 @@ def a_full_port_says_so(options):
     with options.pki.cluster(1, "--max-clients", "4") as cluster, contextlib.ExitStack() as stack:
         node = cluster.nodes[0]
         eventually(10.0, "no other client", lambda: node.info("clients")["connected_clients"] == "1")
+        begun = StepwiseClient(node).prepare(b"QUIT\r\n")
         for _ in range(30):  # silent ones make way
             stack.enter_context(socket.create_connection(("127.0.0.1", node.redis_port)))
+        eventually(20.0, "the port is full of them", lambda: logged(node, "too many connections"))
+        begun.flush()
+        expect_equal(begun.read_to_close_notify(), b"+OK\r\n", "a handshake that had begun before them")
         for _ in range(4):
             expect_equal(stack.enter_context(node.connect()).call("PING"), "PONG", "within the limit")
         with node.connect() as connection:
@@ -258,7 +274,8 @@ def main(options):
         options.node = cluster.nodes[0]
         options.stalled = stall_handshakes(options.node)
         run_cases(options, [only_trusted_certificates_get_in, tls_1_2_is_the_oldest_version,
-                            certificates_can_be_optional, large_values_and_pipelines, records_may_arrive_in_any_pieces,
+                            finite_field_groups_are_not_offered, certificates_can_be_optional,
+                            large_values_and_pipelines, records_may_arrive_in_any_pieces,
                             a_half_closed_client_gets_its_replies, a_blocked_client_that_closes_is_gone,
                             a_corrupt_record_ends_the_connection, a_full_port_says_so, sighup_reloads,
                             wrong_flags_are_explained, backup_verifies_the_node, stalled_handshakes_end])

@@ -93,6 +93,7 @@ def join_logs_in(options):
             settled(cluster)
             reply = node.call("RAFT.CLUSTER", "JOIN", f"127.0.0.1:{first.redis_port}", timeout=60.0)
             expect(answer in reply, f"JOIN with {flags}: {reply}")
+            expect_equal(logged(node, "masterauth_exposed"), flags[:1] == ["--masterauth"], f"a warning with {flags}")
             if answer == "OK":
                 eventually(60.0, "it votes", lambda n=number: n in voters(cluster))
         for node in [first] + cluster.departed:
