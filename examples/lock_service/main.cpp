@@ -70,7 +70,7 @@ class LockService {
 
   void lose_the_leader() {
     wait_until("a member leads", [&] { return (lost_ = static_cast<int>(status(1).leader.value)) != 0; });
-    nodes_.erase(lost_);
+    nodes_.erase(lost_);  // stops it
     const int survivor = nodes_.begin()->first;
     check(acquire(survivor, {"printer", "alice", 100}).token == alice_.token,
           "that member is gone, and alice renews her lease for 100 ms");

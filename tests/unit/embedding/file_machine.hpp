@@ -23,6 +23,7 @@ namespace kiwi::test {
 struct FileMachineScript {
   enum class Install { unsupported, by_rename, by_helpers };
   Install install = Install::by_rename;
+  bool crashes_before_install = false;
   bool crashes_after_install = false;
   std::string receives_in;  // below DIR/snapshots/incoming; empty: no wish
 
@@ -93,6 +94,10 @@ class FileMachine final : public StateMachine {
 
   Result<void> install_snapshot(const SnapshotMeta& meta, const std::string& folder) override {
     script_.note("install_snapshot");
+    const tl::unexpected crash(
+        StorageError{StorageSubject::snapshot, StorageVerb::write, StorageKind::io, "crash"});
+    if (script_.crashes_before_install)
+      return crash;
     if (script_.install == FileMachineScript::Install::by_helpers) {
       auto swapped = storage::begin_install(nullptr, dir(), meta).and_then([&] {
         return storage::swap_data(nullptr, dir(), meta);
@@ -104,8 +109,7 @@ class FileMachine final : public StateMachine {
       std::filesystem::rename(folder + "/state.bin", data_ / "state.bin");
     }
     if (script_.crashes_after_install)
-      return tl::unexpected(
-          StorageError{StorageSubject::snapshot, StorageVerb::write, StorageKind::io, "crash"});
+      return crash;
     load();
     return {};
   }

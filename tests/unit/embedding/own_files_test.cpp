@@ -149,9 +149,13 @@ TEST_P(OwnInstall, ACrashBeforeTheLogFollowsIsFinishedAtTheNextOpen) {
   scripts_[2].install = GetParam();
   scripts_[2].crashes_after_install = true;
   ASSERT_NO_FATAL_FAILURE(leave_the_third_behind());
-  ASSERT_FALSE(open(2));
-  ASSERT_TRUE(eventually([&] { return !replicas_[2]->running(); }));
-  EXPECT_THAT(system_.render(replicas_[2]->stop()), HasSubstr("crash"));
+  for (const bool before_install : {true, false}) {
+    scripts_[2].crashes_before_install = before_install;
+    ASSERT_FALSE(open(2));
+    ASSERT_TRUE(eventually([&] { return !replicas_[2]->running(); }));
+    EXPECT_THAT(system_.render(replicas_[2]->stop()), HasSubstr("crash"));
+  }
+  EXPECT_THAT(scripts_[2].calls(), testing::Not(Contains("finish_install")));
   const auto reopened = open(2);
   ASSERT_FALSE(reopened) << system_.render(reopened);
   EXPECT_EQ(scripts_[2].calls().back(), "finish_install");

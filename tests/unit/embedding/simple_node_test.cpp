@@ -21,21 +21,28 @@ using locks::Release;
 constexpr std::uint64_t kKeepBytes = 8U << 20;
 
 struct SimpleNode : testing::Test {
-  Node open(const MachineDefinition& machine) {
+  NodeOptions options_of(const MachineDefinition& machine, const Member& member) const {
     NodeOptions options;
-    options.dir = folder.path;
-    options.bootstrap = true;
+    options.dir = folder.path + "/" + to_string(member.id);
+    options.id = member.id;
+    options.address = member.address;
+    options.bootstrap = member.id == first.id;
     options.make_machine = machine;
     options.log_keep_bytes = kKeepBytes;
     options.request_timeout_ms = 60'000;
-    auto node = Node::open(system, options);
+    return options;
+  }
+
+  Node open(const MachineDefinition& machine) {
+    auto node = Node::open(system, options_of(machine, first));
     if (!node || !node->wait_until_ready(std::chrono::seconds(60)))
       throw std::runtime_error(node ? "not ready" : system.render(node.error()));
     return std::move(*node);
   }
 
   Folder folder;
-  Config config{false};
+  Member first{NodeId(1), {"127.0.0.1", 0, free_port()}};
+  Config config{true};
   caf::actor_system system{config};
 };
 
@@ -59,14 +66,30 @@ TEST_F(SimpleNode, TheLogStaysBoundedOver400MiBOfWrites) {
   EXPECT_EQ(query<LockTable>(node, LastLease{"printer"}).value().value().token, lease.token);
 }
 
+TEST_F(SimpleNode, ANewMemberStartsFromAStoredSnapshotThatDoesNotKnowIt) {
+  const auto node = open(simple_machine<LockTable>());
+  const auto lease = propose<LockTable>(node, Acquire{"printer", "alice", 3'600'000}).value();
+  ASSERT_TRUE(propose<LockTable>(node, Release{std::string(2 * kKeepBytes, 'x'), 0}));
+  ASSERT_TRUE(eventually([&] { return node.call(GetStatus{})->purged.value > lease.token; }));
+  const Member second{NodeId(2), {"127.0.0.1", 0, free_port()}};
+  const auto joiner = Node::open(system, options_of(simple_machine<LockTable>(), second));
+  ASSERT_TRUE(joiner && node.call(AddMember{second}));
+  ASSERT_TRUE(eventually([&] {
+    const auto status = joiner->call(GetStatus{}).value();
+    return status.ready && status.membership.voters.size() == 2 && !status.changing;
+  }));
+  EXPECT_EQ(propose<LockTable>(*joiner, Release{"printer", lease.token}), true);
+  EXPECT_EQ(std::filesystem::hard_link_count(folder.path + "/1/data/state.snapshot"), 2U) << "sent as it lay";
+}
+
 TEST_F(SimpleNode, AnUndecodableProposalDoesNotReachTheLog) {
   const auto node = open(simple_machine<LockTable>());
-  const auto first = propose<LockTable>(node, Acquire{"a", "alice", 1}).value().token;
+  const auto before = propose<LockTable>(node, Acquire{"a", "alice", 1}).value().token;
   const auto refused = node.call(Propose{Bytes(encode_query<LockTable>(LastLease{"a"}))}).value();
   EXPECT_EQ(refused.index, Index(0));
   EXPECT_THAT(system.render(reply_of<bool>(refused).error()),
               testing::HasSubstr("not made by encode_command"));
-  EXPECT_EQ(propose<LockTable>(node, Acquire{"b", "bob", 1}).value().token, first + 1);
+  EXPECT_EQ(propose<LockTable>(node, Acquire{"b", "bob", 1}).value().token, before + 1);
 }
 
 struct BrokenTable : LockTable {
