@@ -7,8 +7,10 @@ kiwi_library(actors
     clients/connection_acl.cpp
     clients/connection_exec.cpp
     clients/connection_group.cpp
+    clients/connection_instruments.cpp
     clients/connection_pubsub.cpp
     clients/connection_steps.cpp
+    clients/port_statistics.cpp
     clients/request_backlog.cpp
     runtime/io_turn.cpp
     peers/join_client.cpp

@@ -6,6 +6,7 @@
 #include "embedding/option_bounds.hpp"
 #include "messages/limits.hpp"
 #include "messages/parse_address.hpp"
+#include "messages/percentiles.hpp"
 
 namespace kiwi {
 namespace {
@@ -31,6 +32,18 @@ std::string bounds_error(const NodeOptions& options, OptionNames names) {
             std::to_string(bounds.most);
   });
   return error;
+}
+
+/// The flags have checks of their own.
+std::string instruments_error(const InstrumentSettings& settings) {
+  if (settings.slowlog_slower_than_us < -1)
+    return "slowlog_slower_than_us must be -1 or more";
+  if (settings.slowlog_max_len > static_cast<std::uint64_t>(kLongestSlowLog))
+    return "slowlog_max_len must be at most " + std::to_string(kLongestSlowLog);
+  if (settings.percentiles.size() > kMaxPercentiles ||
+      !std::ranges::all_of(settings.percentiles, is_percentile))
+    return "percentiles must be up to " + std::to_string(kMaxPercentiles) + " numbers from 0 to 100";
+  return {};
 }
 
 }  // namespace
@@ -76,6 +89,8 @@ std::string check_options(const NodeOptions& o, OptionNames names) {
     return named("sentinel_master_name", "--sentinel-master-name") + " " + error;
   if (auto error = bounds_error(o, names); !error.empty())
     return error;
+  if (const auto error = instruments_error(o.instruments); !error.empty())
+    return "instruments." + error;
   if (o.heartbeat_ms * 2 > o.election_timeout_ms)
     return named("election_timeout_ms", "--election-timeout-ms") + " must be at least twice " +
            named("heartbeat_ms", "--heartbeat-ms");

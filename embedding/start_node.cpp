@@ -44,10 +44,11 @@ std::uint64_t memtable_bytes(const NodeOptions& o) {
                          : std::clamp<std::uint64_t>(o.disk_reserve_bytes / 8, 1u << 20, kMost));
 }
 
-MachineFactory redis_machine(const NodeOptions& o, rocksdb::Env* env) {
+MachineFactory redis_machine(const NodeOptions& o, rocksdb::Env* env, const Instruments& instruments) {
   const auto cached = o.cache_bytes != 0 ? o.cache_bytes : default_cache_bytes(memory_limit_bytes());
   RedisMachineOptions options;
   options.env = env;
+  options.monitored = instruments.monitored();
   options.max_open_files = static_cast<int>(o.max_open_files);
   // The more it gathers, the less often a key that changes is written to a table.
   options.unwritten_bytes = apart(o.id, std::clamp<std::uint64_t>(cached / 4, 64u << 20, 256u << 20));
@@ -101,7 +102,8 @@ OpenOptions open_options(const NodeOptions& o, const NodeHooks& hooks) {
   if (hooks.open)
     hooks.open(open);
   if (!open.make_machine)
-    open.make_machine = has_own_machine(o) ? guarded_factory(o.make_machine) : redis_machine(o, open.env);
+    open.make_machine =
+        has_own_machine(o) ? guarded_factory(o.make_machine) : redis_machine(o, open.env, *hooks.instruments);
   storage::LogStoreOptions log;
   log.dir = o.dir + "/log";
   log.env = open.env;
@@ -185,12 +187,15 @@ NodeStart node_start(const NodeOptions& o, const NodeHooks& hooks, OpenedReplica
   NodeStart start;
   start.bind_address = o.bind.empty() ? address.host : o.bind;
   start.replica = replica_options(o);
+  start.replica.stages->observe([instruments = hooks.instruments](Stage stage, std::uint64_t us) {
+    instruments->note_stage(stage, us);
+  });
   start.seed = random_number();
   start.epoch = random_number();
   start.serve_peers = address.raft_port != 0;
   start.serve_redis = o.serve_redis && address.redis_port != 0 && !has_own_machine(o);
   start.redis.admission.weight = o.max_in_flight_bytes;
-  start.redis.environment = make_environment(o, opened.identity, hooks.environment);
+  start.redis.environment = make_environment(o, opened.identity, hooks.environment, hooks.instruments);
   start.redis.process = [probe = make_process_probe(), tls] {
     auto figures = probe();
     figures.tls_cert_expiry_time_s = tls ? tls->expiry_time_s() : 0;
@@ -226,8 +231,8 @@ caf::error invalid_option(std::string text) {
   return caf::make_error(caf::sec::invalid_argument, std::move(text));
 }
 
-caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions options,
-                                          const NodeHooks& hooks) {
+caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions options, NodeHooks hooks) {
+  hooks.instruments = std::make_shared<Instruments>(options.instruments, system_clock_us);
   if (!options.log)
     options.log = std::make_shared<spdlog::logger>("kiwi", std::make_shared<spdlog::sinks::null_sink_mt>());
   const auto tls = NodeTls::load(options.tls, options.log);

@@ -17,6 +17,8 @@ struct NodeHooks {
   EnvironmentHook environment;
   /// Called once the data is open, before any actor starts.
   std::function<void(NodeStart&)> start;
+  /// Set by NodeParts::start.
+  std::shared_ptr<Instruments> instruments;
 };
 
 struct NodeParts {
@@ -25,8 +27,7 @@ struct NodeParts {
   ReplicaActor replica;  // the first one; a node that reopens its data has another
 
   /// The caller has checked the options. Errors: those of Node::open.
-  static caf::expected<NodeParts> start(caf::actor_system& system, NodeOptions options,
-                                        const NodeHooks& hooks);
+  static caf::expected<NodeParts> start(caf::actor_system& system, NodeOptions options, NodeHooks hooks);
 };
 
 /// caf::sec::invalid_argument.

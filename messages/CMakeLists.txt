@@ -10,6 +10,7 @@ kiwi_library(messages
     key_slot.cpp
     membership.cpp
     parse_address.cpp
+    percentiles.cpp
     reply.cpp
     resp_inline.cpp
     resp_parser.cpp

@@ -13,6 +13,7 @@ void ApplyEffects::append(ApplyEffects later) {
   std::ranges::move(later.messages, std::back_inserter(messages));
   std::ranges::copy(later.ready, std::back_inserter(ready));
   std::ranges::copy(later.skipped, std::back_inserter(skipped));
+  std::ranges::move(later.scripts, std::back_inserter(scripts));
   all_ready = all_ready || later.all_ready;
   messages_lost = messages_lost || later.messages_lost;
 }

@@ -3,6 +3,7 @@
 // What applying entries means for the clients of this node, besides the replies. None of it is state.
 
 #include <cstdint>
+#include <memory>
 #include <string_view>
 #include <tuple>
 #include <vector>
@@ -41,6 +42,14 @@ struct SkippedWrite {
   auto fields() { return std::tie(index, session_ended); }
 };
 
+struct ScriptCalls;  // statemachine/transaction/script_calls.hpp
+
+/// An entry whose scripts have called commands. Never leaves the process.
+struct AppliedScript {
+  Index index;
+  std::shared_ptr<ScriptCalls> calls;
+};
+
 /// Each list is in log order.
 struct ApplyEffects {
   static constexpr const char* name = "ApplyEffects";
@@ -49,6 +58,7 @@ struct ApplyEffects {
   std::vector<SkippedWrite> skipped;
   bool all_ready = false;      // any key may have changed
   bool messages_lost = false;  // subscribers must be disconnected: they would miss some without knowing
+  std::vector<AppliedScript> scripts = {};
   auto fields() { return std::tie(messages, ready, skipped, all_ready, messages_lost); }
 
   /// Of entries that this node's clients will never hear of.

@@ -3,6 +3,7 @@
 // Between a client's connection and the raft actor.
 
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "kiwi/types/requests.hpp"
@@ -42,6 +43,7 @@ struct Answer {
   Reply reply;
   NodeAddress leader;  // for not_leader
   Index index = {};    // for done: of its entry, or what was applied when it was read
+  std::shared_ptr<ScriptCalls> script_calls = {};  // null: there were none
   auto fields() { return std::tie(client, slot, kind, reply, leader, index); }
 };
 

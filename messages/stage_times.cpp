@@ -1,18 +1,11 @@
 #include "messages/stage_times.hpp"
 
 #include <algorithm>
-#include <bit>
+#include <cmath>
+#include <numeric>
 
 namespace kiwi {
 namespace {
-
-/// 0 to 7 have a bucket each; above, each power of two has eight.
-std::size_t bucket_of(std::uint64_t us) {
-  if (us < 8)
-    return us;
-  const auto power = static_cast<std::size_t>(std::bit_width(us)) - 1;
-  return (power - 2) * 8 + ((us >> (power - 3)) & 7);
-}
 
 std::uint64_t upper_end(std::size_t bucket) {
   if (bucket < 8)
@@ -29,37 +22,46 @@ const char* to_string(Stage stage) {
   return kNames[static_cast<std::size_t>(stage)];
 }
 
+std::uint64_t LatencyCounts::count() const {
+  return std::accumulate(buckets.begin(), buckets.end(), std::uint64_t{0});
+}
+
+std::uint64_t LatencyCounts::count_up_to(std::uint64_t us) const {
+  std::uint64_t sum = 0;
+  for (std::size_t i = 0; i < kBuckets && upper_end(i) <= us; ++i) sum += buckets[i];
+  return sum;
+}
+
+std::uint64_t LatencyCounts::percentile(double percent) const {
+  // 99.9 is no binary fraction: without the margin, the rank among 1000 would be 1000.
+  const auto rank = std::max(1.0, std::ceil(static_cast<double>(count()) * percent / 100 - 1e-6));
+  std::uint64_t seen = 0;
+  for (std::size_t i = 0; i < kBuckets; ++i) {
+    seen += buckets[i];
+    if (static_cast<double>(seen) >= rank)
+      return std::min(upper_end(i), max);
+  }
+  return 0;
+}
+
 void LatencyHistogram::record(std::uint64_t us) {
-  counts_[std::min(bucket_of(us), kBuckets - 1)].fetch_add(1, std::memory_order_relaxed);
+  counts_[LatencyCounts::bucket_of(us)].fetch_add(1, std::memory_order_relaxed);
   auto max = max_.load(std::memory_order_relaxed);
   while (us > max && !max_.compare_exchange_weak(max, us, std::memory_order_relaxed)) {
   }
 }
 
+LatencyCounts LatencyHistogram::counts() const {
+  LatencyCounts now;
+  for (std::size_t i = 0; i < counts_.size(); ++i)
+    now.buckets[i] = counts_[i].load(std::memory_order_relaxed);
+  now.max = max_.load(std::memory_order_relaxed);
+  return now;
+}
+
 LatencyHistogram::Figures LatencyHistogram::figures() const {
-  std::array<std::uint64_t, kBuckets> counts{};
-  Figures f;
-  for (std::size_t i = 0; i < kBuckets; ++i) {
-    counts[i] = counts_[i].load(std::memory_order_relaxed);
-    f.count += counts[i];
-  }
-  f.max = max_.load(std::memory_order_relaxed);
-  const auto percentile = [&](std::uint64_t per_mille) {
-    const auto rank = (f.count * per_mille + 999) / 1000;
-    std::uint64_t seen = 0;
-    for (std::size_t i = 0; i < kBuckets; ++i) {
-      seen += counts[i];
-      if (seen >= rank && rank > 0)
-        return std::min(upper_end(i), f.max);
-    }
-    return f.max;
-  };
-  if (f.count > 0) {
-    f.p50 = percentile(500);
-    f.p99 = percentile(990);
-    f.p999 = percentile(999);
-  }
-  return f;
+  const auto now = counts();
+  return {now.count(), now.percentile(50), now.percentile(99), now.percentile(99.9), now.max};
 }
 
 }  // namespace kiwi

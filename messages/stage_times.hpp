@@ -3,8 +3,10 @@
 // How long commands spend in each part of their way through a node: always on, a few clock reads for each
 // group of commands. INFO shows it (section Stages); docs/monitoring.md says what each part is.
 
+#include <algorithm>
 #include <array>
 #include <atomic>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -25,7 +27,32 @@ enum class Stage : std::uint8_t {
 inline constexpr std::size_t kStages = 8;
 const char* to_string(Stage stage);
 
-/// Microseconds, in buckets of at most an eighth of their value. Any thread may record at any time.
+/// Microseconds, in buckets of at most an eighth of their value. A plain value, for one thread.
+struct LatencyCounts {
+  static constexpr std::size_t kBuckets = 8 * 30;  // up to about an hour
+  /// 0 to 7 have a bucket each; above, each power of two begins the first of eight.
+  static std::size_t bucket_of(std::uint64_t us) {
+    if (us < 8)
+      return us;
+    const auto power = static_cast<std::size_t>(std::bit_width(us)) - 1;
+    return std::min<std::size_t>((power - 2) * 8 + ((us >> (power - 3)) & 7), kBuckets - 1);
+  }
+
+  void record(std::uint64_t us) {
+    ++buckets[bucket_of(us)];
+    max = std::max(max, us);
+  }
+  std::uint64_t count() const;
+  /// Of the buckets that lie wholly at or below `us`. Exact just below a power of two.
+  std::uint64_t count_up_to(std::uint64_t us) const;
+  /// The upper end of its bucket; 0 without a value. `percent`: 0 to 100.
+  std::uint64_t percentile(double percent) const;
+
+  std::array<std::uint64_t, kBuckets> buckets{};
+  std::uint64_t max = 0;
+};
+
+/// The same, and any thread may record at any time.
 class LatencyHistogram {
  public:
   struct Figures {
@@ -33,11 +60,11 @@ class LatencyHistogram {
     std::uint64_t p50 = 0, p99 = 0, p999 = 0, max = 0;  // percentiles: the upper end of their bucket
   };
   void record(std::uint64_t us);
+  LatencyCounts counts() const;
   Figures figures() const;
 
  private:
-  static constexpr std::size_t kBuckets = 8 * 30;  // up to about an hour
-  std::array<std::atomic<std::uint64_t>, kBuckets> counts_{};
+  std::array<std::atomic<std::uint64_t>, LatencyCounts::kBuckets> counts_{};
   std::atomic<std::uint64_t> max_{0};
 };
 
@@ -47,7 +74,13 @@ class StageTimes {
   explicit StageTimes(std::function<std::uint64_t()> clock_us) : clock_us_(std::move(clock_us)) {}
 
   std::uint64_t now() const { return clock_us_(); }
-  void record(Stage stage, std::uint64_t us) { histograms_[static_cast<std::size_t>(stage)].record(us); }
+  /// `observer` hears of each record, in its thread. Call this before any other thread records.
+  void observe(std::function<void(Stage, std::uint64_t us)> observer) { observer_ = std::move(observer); }
+  void record(Stage stage, std::uint64_t us) {
+    histograms_[static_cast<std::size_t>(stage)].record(us);
+    if (observer_)
+      observer_(stage, us);
+  }
   void record_since(Stage stage, std::uint64_t since_us) {
     const auto at = now();
     record(stage, at > since_us ? at - since_us : 0);
@@ -58,6 +91,7 @@ class StageTimes {
 
  private:
   std::function<std::uint64_t()> clock_us_;
+  std::function<void(Stage, std::uint64_t)> observer_;
   std::array<LatencyHistogram, kStages> histograms_;
 };
 

@@ -5,6 +5,7 @@
 // 3).
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -118,6 +119,7 @@ struct StateAnswer {
   Reply reply;
   /// Not answered: the replies of this batch are too large together. Nothing was done.
   bool overloaded = false;
+  std::shared_ptr<ScriptCalls> script_calls = {};  // null: there were none
   auto fields() { return std::tie(token, needs_tick_ms, reply, overloaded); }
 };
 

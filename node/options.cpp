@@ -12,6 +12,7 @@
 #include "messages/assert.hpp"
 #include "node/flag_values.hpp"
 #include "node/help_format.hpp"
+#include "node/instrument_flags.hpp"
 #include "node/password_flags.hpp"
 #include "node/settings.hpp"
 #include "node/text.hpp"
@@ -201,6 +202,7 @@ void define_node(CLI::App& app, NodeOptions& o) {
   define_raft(app, o);
   define_storage(app, o);
   define_log_retention(app, o);
+  define_instruments(app, o.instruments);
 }
 
 /// One definition of every flag; the environment and the config file's lines go through the same one.

@@ -16,7 +16,13 @@ kiwi_library(server FAULT_VARIANT
     hello.cpp
     help.cpp
     info.cpp
+    info_commands.cpp
     info_raft.cpp
+    instruments/command_stats.cpp
+    instruments/instrument_replies.cpp
+    instruments/instruments.cpp
+    instruments/latency_monitor.cpp
+    instruments/shown_command.cpp
     raft_commands.cpp
     refusal.cpp
     sentinel.cpp

@@ -1,5 +1,6 @@
 #include "server/client_registry.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "messages/assert.hpp"
@@ -22,6 +23,24 @@ const ClientInfo* ClientRegistry::find(std::uint64_t id) const {
   return it == clients_.end() ? nullptr : it->second;
 }
 
+ClientCounts ClientRegistry::counts() const {
+  ClientCounts counts{.connected = clients_.size()};
+  for (const auto& [id, client] : clients_) {
+    counts.blocked += client->blocked || client->paused ? 1 : 0;
+    counts.subscribed += client->subscribed() ? 1 : 0;
+    counts.commands_in_flight += client->waiting_replies;
+    counts.largest_input_bytes =
+        std::max(counts.largest_input_bytes, client->query_buffer_bytes + client->backlog_bytes);
+    counts.largest_output_bytes = std::max(counts.largest_output_bytes, client->reply_buffer_bytes);
+  }
+  return counts;
+}
+
+void ClientRegistry::continue_totals(const ClientRegistry& earlier) {
+  totals_ = earlier.totals_;
+  totals_.backlog_bytes = 0;
+}
+
 void ClientRegistry::reset_statistics(const StateBaseline& baseline) {
   for (auto* counter :
        {&totals_.connections, &totals_.rejected_connections, &totals_.commands, &totals_.error_replies,
@@ -34,7 +53,8 @@ namespace {
 
 /// As Redis names them.
 std::string flags_of(const ClientInfo& client) {
-  const std::pair<char, bool> all[] = {{'P', client.subscribed()},
+  const std::pair<char, bool> all[] = {{'O', client.monitor},
+                                       {'P', client.subscribed()},
                                        {'x', client.queued_commands >= 0},
                                        {'b', client.blocked || client.paused},
                                        {'r', client.readonly},

@@ -32,6 +32,7 @@ struct ClientInfo {
   bool readonly = false;  // READONLY was sent: reads may be stale
   std::uint8_t database = 0;
   bool no_evict = false;
+  bool monitor = false;  // MONITOR was sent
   bool closing = false;  // QUIT was sent
   bool ended = false;    // it is closed, and about to be removed
   std::uint64_t commands = 0;
@@ -51,15 +52,13 @@ struct ClientInfo {
   bool subscribed() const { return channels + patterns + shard_channels != 0; }
 };
 
-/// Counts since the registry was made, or since ClientRegistry::reset_statistics. The connection and its
+/// Counts since the process started, or since ClientRegistry::reset_statistics. The connection and its
 /// acceptor add to the ones marked (c).
 struct ServerTotals {
   std::uint64_t connections = 0;
   std::uint64_t rejected_connections = 0;  // (c) above the limit of clients
   std::uint64_t commands = 0;
-  /// Session::handle counts the errors that it answers itself; (c) all others, those of the state machine
-  /// too.
-  std::uint64_t error_replies = 0;
+  std::uint64_t error_replies = 0;       // (c) within transactions and scripts too
   std::uint64_t input_bytes = 0;         // (c)
   std::uint64_t output_bytes = 0;        // (c)
   std::uint64_t protocol_errors = 0;     // (c) connections closed for what they sent
@@ -69,6 +68,16 @@ struct ServerTotals {
   std::uint64_t backlog_bytes = 0;
   std::uint64_t backlog_disconnections = 0;
   std::uint64_t subscriber_disconnections = 0;  // (c) closed because they would have missed a message
+};
+
+/// Of the connections that are open now.
+struct ClientCounts {
+  std::uint64_t connected = 0;
+  std::uint64_t blocked = 0;  // or paused
+  std::uint64_t subscribed = 0;
+  std::uint64_t commands_in_flight = 0;
+  std::uint64_t largest_input_bytes = 0;
+  std::uint64_t largest_output_bytes = 0;
 };
 
 /// Counters of the state machine, which only it can change, as they were at CONFIG RESETSTAT.
@@ -93,6 +102,7 @@ class ClientRegistry {
   const ClientInfo* find(std::uint64_t id) const;
   /// Sorted by id, that is by age.
   const std::map<std::uint64_t, const ClientInfo*>& all() const { return clients_; }
+  ClientCounts counts() const;
 
   Subscriptions& subscriptions() { return subscriptions_; }
   const Subscriptions& subscriptions() const { return subscriptions_; }
@@ -101,6 +111,8 @@ class ClientRegistry {
   const ServerTotals& totals() const { return totals_; }
   /// CONFIG RESETSTAT: zeroes the totals that Redis has too. Kiwi's own count on.
   void reset_statistics(const StateBaseline& baseline);
+  /// Counts on from the totals of a Redis port that was closed.
+  void continue_totals(const ClientRegistry& earlier);
   const StateBaseline& baseline() const { return baseline_; }
 
  private:

@@ -3,6 +3,8 @@
 #include <limits>
 
 #include "messages/limits.hpp"
+#include "messages/percentiles.hpp"
+#include "server/instruments/instruments.hpp"
 
 namespace kiwi {
 
@@ -46,6 +48,30 @@ std::vector<ConfigParameter> effective_parameters(const ConfigFacts& facts) {
   };
 }
 
+std::vector<ConfigParameter> instrument_parameters(const ConfigFacts& facts) {
+  using Settings = InstrumentSettings;
+  using Text = const std::string&;
+  const auto now = facts.instruments != nullptr ? facts.instruments->settings() : Settings();
+  const auto setting = [](std::string_view name, std::string value, ConfigSyntax syntax,
+                          void (*set)(Settings&, Text)) {
+    return ConfigParameter{.name = name, .value = std::move(value), .syntax = syntax, .instrument = set};
+  };
+  return {
+      setting("latency-monitor-threshold", std::to_string(now.latency_threshold_ms), kAnyCount,
+              [](Settings& s, Text value) { s.latency_threshold_ms = std::stoull(value); }),
+      setting("latency-tracking", now.latency_tracking ? "yes" : "no", kYesOrNo,
+              [](Settings& s, Text value) { s.latency_tracking = value == "yes"; }),
+      setting("latency-tracking-info-percentiles", percentiles_text(now.percentiles),
+              {.kind = ValueKind::percentiles},
+              [](Settings& s, Text value) { s.percentiles = parse_percentiles(value).value(); }),
+      setting("slowlog-log-slower-than", std::to_string(now.slowlog_slower_than_us),
+              between(-1, kAnyCount.most),
+              [](Settings& s, Text value) { s.slowlog_slower_than_us = std::stoll(value); }),
+      setting("slowlog-max-len", std::to_string(now.slowlog_max_len), between(0, kLongestSlowLog),
+              [](Settings& s, Text value) { s.slowlog_max_len = std::stoull(value); }),
+  };
+}
+
 std::vector<ConfigParameter> immutable_parameters(const ConfigFacts& facts) {
   constexpr std::string_view kImmutable = "can't set immutable config";
   return {
@@ -64,7 +90,6 @@ std::vector<ConfigParameter> immutable_parameters(const ConfigFacts& facts) {
 std::vector<ConfigParameter> promising_parameters() {
   constexpr std::string_view kSyncs = "Kiwi syncs every write to its log before it replies";
   constexpr std::string_view kNoEviction = "Kiwi keeps its data on disk and never evicts keys; see --cache";
-  constexpr std::string_view kNoLatencies = "Kiwi does not record the latency of single commands";
   constexpr auto kPolicies = choice_of(
       "volatile-lru volatile-lfu volatile-random volatile-ttl allkeys-lru allkeys-lfu allkeys-random "
       "noeviction");
@@ -75,15 +100,12 @@ std::vector<ConfigParameter> promising_parameters() {
       {"appendfsync", "always", choice_of("everysec always no"), kSyncs},
       {"appendonly", "yes", kYesOrNo, kSyncs},
       {"cluster-require-full-coverage", "yes", kYesOrNo, "one leader serves all slots"},
-      {"latency-monitor-threshold", "0", kAnyCount, kNoLatencies},
-      {"latency-tracking", "no", kYesOrNo, kNoLatencies},
       {"maxmemory", "0", kAnyMemory, kNoEviction},
       {"maxmemory-clients", "0", kAnyText, "Kiwi does not evict clients; see total-query-buffer-limit"},
       {"maxmemory-policy", "noeviction", kPolicies, kNoEviction},
       {"protected-mode", "no", kYesOrNo,
        "Kiwi accepts clients from every host; see --bind and --requirepass"},
       {"save", "", kAnyText, "Kiwi writes no RDB files; see kiwi-node backup"},
-      {"slowlog-log-slower-than", "-1", between(-1, kAnyCount.most), kNoLatencies},
   };
 }
 
@@ -127,8 +149,8 @@ std::vector<ConfigParameter> ignored_parameters() {
 
 std::vector<ConfigParameter> config_table(const ConfigFacts& facts) {
   std::vector<ConfigParameter> table;
-  for (const auto& part : {effective_parameters(facts), immutable_parameters(facts), promising_parameters(),
-                           ignored_parameters()})
+  for (const auto& part : {effective_parameters(facts), instrument_parameters(facts),
+                           immutable_parameters(facts), promising_parameters(), ignored_parameters()})
     table.insert(table.end(), part.begin(), part.end());
   return table;
 }

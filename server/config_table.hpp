@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,9 @@
 #include "server/config_value.hpp"
 
 namespace kiwi {
+
+class Instruments;
+struct InstrumentSettings;
 
 /// The limits of the Redis port that can change while it serves.
 struct ClientLimits {
@@ -41,6 +45,8 @@ struct ConfigFacts {
   std::function<void(std::string_view)> set_log_level = {};
   /// Obtains descriptors for so many clients, and says how many fit. Empty: any number.
   std::function<std::uint64_t(std::uint64_t)> fit_clients = {};
+  /// Follows its parameters. Null: they have their defaults, and no effect.
+  std::shared_ptr<Instruments> instruments = {};
 };
 
 /// The parameters whose values are not the node's own, but replicated.
@@ -53,8 +59,9 @@ struct ConfigParameter {
   ConfigSyntax syntax = {};
   /// Not empty: only the current value is accepted, and this is the reason that a client is given.
   std::string_view fixed_because = {};
-  std::uint64_t ClientLimits::*limit = nullptr;  // follows the value
-  std::string_view alias = {};                   // an older name
+  std::uint64_t ClientLimits::*limit = nullptr;                                 // follows the value
+  std::string_view alias = {};                                                  // an older name
+  void (*instrument)(InstrumentSettings&, const std::string& value) = nullptr;  // follows the value
 };
 
 std::vector<ConfigParameter> config_table(const ConfigFacts& facts);

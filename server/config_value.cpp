@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "messages/percentiles.hpp"
 #include "statemachine/commands/command_docs.hpp"
 #include "statemachine/commands/common/text.hpp"
 
@@ -66,6 +67,8 @@ CanonicalValue canonical_value(const ConfigSyntax& syntax, std::string_view text
       return one_of(syntax.choices, text);
     case ConfigSyntax::Kind::integer:
       return number_in_range(syntax, parse_integer(text), "argument couldn't be parsed into an integer");
+    case ConfigSyntax::Kind::percentiles:
+      return parse_percentiles(text).map(percentiles_text);
     case ConfigSyntax::Kind::memory:
       return number_in_range(syntax, parse_memory(text), "argument must be a memory value");
   }

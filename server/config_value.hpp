@@ -16,6 +16,7 @@ struct ConfigSyntax {
     yes_or_no,
     choice,
     integer,
+    percentiles,
     memory,  // bytes, or with a unit: k, m and g are powers of 1000; kb and kib and so on those of 1024
   };
   Kind kind = Kind::text;

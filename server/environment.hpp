@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "server/acl/acl.hpp"
+#include "server/instruments/instruments.hpp"
 #include "server/server_config.hpp"
 
 namespace kiwi {
@@ -28,8 +29,10 @@ struct ServerEnvironment {
   bool forwards = false;                 // --follower-mode forward
   bool cluster_enabled = true;           // false: it presents itself as a standalone Redis
   std::string master_name = "mymaster";  // for SENTINEL
-  /// These three change. They are here so that they outlive a Redis port that is closed and opened again.
-  std::shared_ptr<ServerConfig> config = std::make_shared<ServerConfig>();
+  /// These change. They are here so that they outlive a Redis port that is closed and opened again.
+  std::shared_ptr<Instruments> instruments = std::make_shared<Instruments>();
+  std::shared_ptr<ServerConfig> config =
+      std::make_shared<ServerConfig>(ConfigFacts{.instruments = instruments});
   /// How many watchers this process has named. The ids of clients start again with each Redis port.
   std::shared_ptr<std::uint64_t> watchers = std::make_shared<std::uint64_t>();
   std::shared_ptr<Acl> acl = std::make_shared<Acl>();
@@ -56,6 +59,8 @@ struct ProcessFigures {
   std::uint64_t log_lines_dropped = 0;       // the log's reader or disk did not take them
   std::uint64_t log_lines_suppressed = 0;    // repeated warnings
   std::uint64_t tls_cert_expiry_time_s = 0;  // Unix time; 0: no certificate
+  std::uint64_t thread_cpu_system_us = 0;    // of the thread that asks: the IO thread
+  std::uint64_t thread_cpu_user_us = 0;
 };
 
 }  // namespace kiwi

@@ -39,27 +39,16 @@ void info_server(const InfoSources& from, InfoText& out) {
 }
 
 void info_clients(const InfoSources& from, InfoText& out) {
-  std::uint64_t largest_query = 0;
-  std::uint64_t largest_reply = 0;
-  std::uint64_t waiting = 0;
-  std::uint64_t blocked = 0;
-  std::uint64_t subscribed = 0;
-  for (const auto& [id, client] : from.clients.all()) {
-    largest_query = std::max(largest_query, client->query_buffer_bytes + client->backlog_bytes);
-    largest_reply = std::max(largest_reply, client->reply_buffer_bytes);
-    waiting += client->waiting_replies;
-    blocked += client->blocked || client->paused ? 1 : 0;
-    subscribed += client->subscribed() ? 1 : 0;
-  }
+  const auto counts = from.clients.counts();
   out.section("Clients");
-  out.add("connected_clients", from.clients.size());
+  out.add("connected_clients", counts.connected);
   out.add("maxclients", from.environment.config->limits().max_clients);
-  out.add("client_recent_max_input_buffer", largest_query);
-  out.add("client_recent_max_output_buffer", largest_reply);
+  out.add("client_recent_max_input_buffer", counts.largest_input_bytes);
+  out.add("client_recent_max_output_buffer", counts.largest_output_bytes);
   out.add("total_query_buffer_bytes", from.clients.totals().backlog_bytes);
-  out.add("commands_in_flight", waiting);
-  out.add("blocked_clients", blocked);
-  out.add("pubsub_clients", subscribed);
+  out.add("commands_in_flight", counts.commands_in_flight);
+  out.add("blocked_clients", counts.blocked);
+  out.add("pubsub_clients", counts.subscribed);
 }
 
 void info_memory(const InfoSources& from, InfoText& out) {
@@ -137,6 +126,8 @@ void info_cpu(const InfoSources& from, InfoText& out) {
   out.section("CPU");
   out.add("used_cpu_sys", seconds(from.process.cpu_system_us));
   out.add("used_cpu_user", seconds(from.process.cpu_user_us));
+  out.add("used_cpu_sys_main_thread", seconds(from.process.thread_cpu_system_us));
+  out.add("used_cpu_user_main_thread", seconds(from.process.thread_cpu_user_us));
 }
 
 void info_cluster(const InfoSources& from, InfoText& out) {
@@ -162,14 +153,23 @@ void info_keyspace(const InfoSources& from, InfoText& out) {
 struct Section {
   std::string_view name;
   void (*write)(const InfoSources&, InfoText&);
+  bool by_default = true;
 };
 /// In the order of the reply.
 constexpr Section kSections[] = {
-    {"server", info_server},     {"clients", info_clients},
-    {"memory", info_memory},     {"persistence", info_persistence},
-    {"stats", info_stats},       {"replication", info_replication},
-    {"raft", info_raft},         {"stages", info_stages},
-    {"cpu", info_cpu},           {"cluster", info_cluster},
+    {"server", info_server},
+    {"clients", info_clients},
+    {"memory", info_memory},
+    {"persistence", info_persistence},
+    {"stats", info_stats},
+    {"replication", info_replication},
+    {"raft", info_raft},
+    {"stages", info_stages},
+    {"cpu", info_cpu},
+    {"commandstats", info_commandstats, false},
+    {"errorstats", info_errorstats},
+    {"latencystats", info_latencystats, false},
+    {"cluster", info_cluster},
     {"keyspace", info_keyspace},
 };
 
@@ -177,11 +177,13 @@ constexpr Section kSections[] = {
 
 bool info_shows(const RedisCommand& command, std::string_view section) {
   const auto& args = command.args;
+  const auto* known = std::ranges::find(kSections, section, &Section::name);
+  const bool by_default = known != std::end(kSections) && known->by_default;
   if (args.size() == 1)
-    return true;
-  return std::any_of(args.begin() + 1, args.end(), [section](const Bytes& arg) {
+    return by_default;
+  return std::any_of(args.begin() + 1, args.end(), [section, by_default](const Bytes& arg) {
     const auto word = arg.view();
-    return is_word(word, section) || is_word(word, "all") || is_word(word, "default") ||
+    return is_word(word, section) || is_word(word, "all") || (by_default && is_word(word, "default")) ||
            is_word(word, "everything");
   });
 }

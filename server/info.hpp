@@ -24,8 +24,8 @@ struct InfoSources {
   const ServerEnvironment& environment;
 };
 
-/// INFO [section ...]. Without a section, and for "default", "all" and "everything": all sections. Unknown
-/// ones are skipped, as in Redis.
+/// INFO [section ...]. "all" and "everything" stand for all sections; "default", or none, for all but
+/// commandstats and latencystats. Unknown ones are skipped, as in Redis.
 Reply info_reply(const RedisCommand& command, const InfoSources& sources);
 /// Whether that reply has this section.
 bool info_shows(const RedisCommand& command, std::string_view section);
@@ -57,5 +57,9 @@ class InfoText {
 void info_replication(const InfoSources& sources, InfoText& out);
 void info_raft(const InfoSources& sources, InfoText& out);
 void info_stages(const InfoSources& sources, InfoText& out);
+/// These are in info_commands.cpp.
+void info_commandstats(const InfoSources& sources, InfoText& out);
+void info_errorstats(const InfoSources& sources, InfoText& out);
+void info_latencystats(const InfoSources& sources, InfoText& out);
 
 }  // namespace kiwi

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "server/instruments/instruments.hpp"
 #include "statemachine/commands/common/glob.hpp"
 #include "statemachine/commands/common/text.hpp"
 #include "statemachine/transaction/key_event.hpp"
@@ -138,6 +139,11 @@ void ServerConfig::assign(ConfigParameter& parameter, std::string value) {
     facts_.limits.*parameter.limit = std::stoull(value);
   if (parameter.name == "loglevel" && facts_.set_log_level)
     facts_.set_log_level(value);
+  if (parameter.instrument != nullptr && facts_.instruments != nullptr) {
+    auto settings = facts_.instruments->settings();
+    parameter.instrument(settings, value);
+    facts_.instruments->configure(std::move(settings));
+  }
   parameter.value = std::move(value);
 }
 

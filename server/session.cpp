@@ -12,6 +12,7 @@
 #include "server/hello.hpp"
 #include "server/help.hpp"
 #include "server/info.hpp"
+#include "server/instruments/instrument_replies.hpp"
 #include "server/node_status.hpp"
 #include "server/raft_commands.hpp"
 #include "server/sentinel.hpp"
@@ -69,6 +70,7 @@ Step Session::handle(const RedisCommand& command, std::uint64_t now_ms) {
   info_.last_command_ms = now_ms;
   silent_ = std::exchange(skips_next_reply_, false) || replies_off_;
   const auto* spec = find_command(command);
+  handled_ = {spec};
   if (spec == nullptr && is_http(command.args[0].view()))
     return HttpRequest{};
   if (spec == nullptr)
@@ -94,15 +96,20 @@ Step Session::admit(const CommandSpec& spec, const RedisCommand& command, std::u
         &spec,
         "ERR Can't execute '" + full_name(spec) +
             "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+  if (info_.monitor && (spec.place == CommandPlace::write || (spec.flags & kFlagReadonly) != 0))
+    return reject(&spec, "ERR Replica can't interact with the keyspace");
+  handled_.disposition = is_queued(spec) ? Disposition::queued : Disposition::run;
   if (spec.container == "acl" && is_for_machine(spec))
     return change_users(spec, command);
-  if (is_queued(spec))
+  if (handled_.disposition == Disposition::queued)
     return enqueue(spec, command);
   return run(spec, command, now_ms);
 }
 
 Step Session::run_queued(const RedisCommand& command, std::uint64_t now_ms) {
   const auto& spec = *find_command(command);
+  if (spec.name == "monitor")
+    return reply_now(Reply::error("ERR MONITOR isn't allowed for DENY BLOCKING client"));
   users_are_current_ = true;
   login_.follow_users();
   auto refused = login_.unrestricted() ? std::nullopt : check_access(spec, command, true, now_ms);
@@ -161,6 +168,14 @@ Step Session::on_connection(const CommandSpec& spec, const RedisCommand& command
     return reply_now(command_reply(spec, command));
   if (name == "config")
     return config(spec, command);
+  if (name == "slowlog")
+    return reply_now(slowlog_reply(spec, command, environment_->instruments->slow_log()));
+  if (name == "latency")
+    return reply_now(latency_reply(spec, command, *environment_->instruments));
+  if (name == "monitor") {
+    info_.monitor = true;
+    return reply_now(Reply::ok());
+  }
   if (name == "cluster")
     return reply_now(Reply::of(key_slot(args[2].view())));  // KEYSLOT; the rest asks the node
   if (name == "echo")
@@ -283,6 +298,7 @@ Reply Session::answer(const RedisCommand& command, RespVersion version, const No
     // Not before now: an INFO earlier in the pipeline reads the totals when it is answered.
     const auto& state = status.state;
     registry_->reset_statistics({state.expired_keys, state.keyspace_hits, state.keyspace_misses});
+    environment_->instruments->commands().reset();
     return Reply::ok();
   }
   KIWI_ASSERT(spec->name == "info", "only what handle() said NeedStatus for is answered");
@@ -310,18 +326,13 @@ ReplyNow Session::reset() {
   info_.name.clear();
   info_.version = RespVersion::resp2;
   info_.readonly = false;
+  info_.monitor = false;
   info_.database = 0;
   if (std::exchange(replies_off_, false))
     silent_ = false;
   unsubscribe_from_all();
   login_.reset();
   return discard(Reply::simple("RESET"));
-}
-
-ReplyNow Session::reply_now(Reply reply) {
-  if (reply.is_error())
-    ++registry_->totals().error_replies;
-  return ReplyNow{std::move(reply), false};
 }
 
 }  // namespace kiwi

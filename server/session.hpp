@@ -120,6 +120,13 @@ using Step = std::variant<ReplyNow, SubmitCommand, NeedStatus, InitCluster, PutD
                           ExecTransaction, Block, Subscribe, Confirm, KillClients, UnblockClient,
                           PauseClients, UnpauseClients, ShutDown, AwaitUsers>;
 
+/// What Session::handle() did with a command.
+enum class Disposition : std::uint8_t { rejected, queued, run };
+struct Handled {
+  const CommandSpec* spec = nullptr;  // null: it is unknown
+  Disposition disposition = Disposition::rejected;
+};
+
 struct ConnectionFacts {
   std::string address;        // "127.0.0.1:50000"
   std::string local_address;  // "127.0.0.1:7001"
@@ -170,6 +177,8 @@ class Session {
   RespVersion version() const { return info_.version; }
   /// CLIENT REPLY wants none for the command handled last.
   bool silent() const { return silent_; }
+  /// Of the command handled last.
+  const Handled& handled() const { return handled_; }
   std::uint64_t id() const { return info_.id; }
   const ClientInfo& info() const { return info_; }
   /// For the members that the connection keeps up to date (client_registry.hpp).
@@ -190,7 +199,7 @@ class Session {
   Reply ping(const CommandSpec& spec, const RedisCommand& command) const;
   Step config(const CommandSpec& spec, const RedisCommand& command);
   ReplyNow reset();
-  ReplyNow reply_now(Reply reply);
+  static ReplyNow reply_now(Reply reply) { return {std::move(reply)}; }
 
   // --- session_acl.cpp
   /// Nothing: the command may go on. `queued`: it comes from a transaction that has run.
@@ -238,6 +247,7 @@ class Session {
   bool users_are_current_ = false;         // as far as a read barrier for this command could make them
   std::optional<TransactionQueue> queue_;  // since MULTI
   Watcher watcher_;
+  Handled handled_;
   bool replies_off_ = false;
   bool skips_next_reply_ = false;
   bool silent_ = false;

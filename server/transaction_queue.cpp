@@ -56,6 +56,7 @@ Reply TransactionQueue::add(const CommandSpec& spec, const RedisCommand& command
       add_request(spec, command);
     else
       add_local(spec, command);
+    sequel_.queued.push_back({&spec, database_});
   }
   static const Reply kQueued = Reply::simple("QUEUED");
   return kQueued;

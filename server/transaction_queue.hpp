@@ -34,10 +34,16 @@ struct LocalCommand {
   RedisCommand command;
 };
 
+struct QueuedCommand {
+  const CommandSpec* spec = nullptr;
+  std::uint8_t database = 0;
+};
+
 /// What is left to do when the replica has answered EXEC.
 struct ExecSequel {
   std::vector<LocalCommand> local;
   std::vector<Publication> publications;
+  std::vector<QueuedCommand> queued;  // all of them, for the statistics
 
   /// Makes space for the replies of `local` among those of the state machine.
   Reply spread(std::vector<Reply> replies) const;

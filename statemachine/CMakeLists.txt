@@ -21,6 +21,7 @@ kiwi_library(statemachine
     simple/snapshot_file.cpp
     transaction/key_event.cpp
     transaction/page.cpp
+    transaction/script_calls.cpp
     transaction/transaction_effects.cpp
     transaction/collection.cpp
     transaction/tree.cpp

@@ -30,6 +30,7 @@ ClientConnection::ClientConnection(ClientTransport& transport, std::shared_ptr<R
                                    ConnectionFacts facts)
     : transport_(transport),
       shared_(std::move(shared)),
+      instruments_(*shared_->options.environment->instruments),
       session_(shared_->registry, shared_->options.environment, std::move(facts), transport.now_ms()),
       parser_(shared_->options.limits) {
   shared_->group.join(id(), *this);
@@ -72,8 +73,7 @@ void ClientConnection::received(std::string_view bytes) {
   shared_->registry->totals().input_bytes += bytes.size();
   if (closing_)
     return;
-  if (const auto& stages = shared_->options.stages)
-    read_us_ = stages->now();
+  read_us_ = shared_->now_us();
   parser_.feed(bytes);
   info().query_buffer_bytes = parser_.buffered_bytes();
   pump();
@@ -116,11 +116,16 @@ void ClientConnection::pump() {
 
 void ClientConnection::take_commands() {
   auto terms = turn_;
+  // The wait for admission counts; that for the client to take replies, or for the end of a pause, does not.
+  bool timed = turn_.has_value();
   while (!full()) {
     parser_.set_authenticated(authenticated());
     auto command = next_ ? std::exchange(next_, std::nullopt) : parser_.next();
     if (!command)
       return;
+    if (!std::exchange(timed, true))
+      began_us_ = read_us_ != 0 ? read_us_ : shared_->now_us();
+    answered_us_ = 0;
     const bool paused = pauses_at(*command);
     if (!paused && !terms)
       terms = ask_admission(*command);
@@ -129,7 +134,10 @@ void ClientConnection::take_commands() {
       return;
     }
     auto step = session_.handle(*command, transport_.now_ms());
-    take_step(add_slot(session_.silent()), *command, step, *terms);
+    const auto slot = add_slot(session_.silent());
+    begin_call(slots_.back());
+    take_step(slot, *command, step, *terms);
+    keep_arguments(slot, std::move(*command));
   }
 }
 
@@ -262,11 +270,14 @@ bool ClientConnection::send(std::uint64_t slot, const RedisCommand& request, con
   return true;
 }
 
-void ClientConnection::answered(Answer& answer) {
+void ClientConnection::answered(Answer& answer, std::uint64_t now_us) {
   const auto* slot = find_slot(answer.slot);
   if (slot == nullptr)
     return;
   note_access(*slot, answer);
+  answered_us_ = now_us;
+  if (answer.script_calls != nullptr)
+    details_[answer.slot].scripts = std::move(answer.script_calls);
   if (blocked_ != nullptr && blocked_->slot == answer.slot)
     attempt_answered(answer);
   else if (const auto sequel = sequels_.extract(answer.slot))
@@ -278,13 +289,7 @@ void ClientConnection::answered(Answer& answer) {
 void ClientConnection::pass_on(Answer& answer) {
   if (answer.kind != AnswerKind::done)
     answer.reply = refusal_at(answer.slot, answer.kind, answer.leader);
-  count_error(answer.reply);
   fill(answer.slot, std::move(answer.reply));
-}
-
-void ClientConnection::count_error(const Reply& reply) {
-  if (reply.is_error())
-    ++shared_->registry->totals().error_replies;
 }
 
 void ClientConnection::fill(std::uint64_t slot, Reply reply, bool close) {
@@ -306,7 +311,9 @@ void ClientConnection::fill(std::uint64_t slot, Reply reply, bool close) {
 }
 
 Reply ClientConnection::refusal_at(std::uint64_t slot, AnswerKind kind, const NodeAddress& leader) {
-  const auto* s = find_slot(slot);
+  auto* s = find_slot(slot);
+  if (s != nullptr && kind != AnswerKind::unknown)
+    s->disposition = Disposition::rejected;
   return refusal(kind, session_.announced(leader), s == nullptr ? 0 : s->key_slot);
 }
 
@@ -315,10 +322,14 @@ void ClientConnection::write_ready() {
   if (borrows)
     std::swap(out_, shared_->reply_buffer);
   bool close = false;
+  auto now_us = std::exchange(answered_us_, 0);
   for (write_pushes(); !slots_.empty() && slots_.front().done && !close; write_pushes()) {
     if (KIWI_MUTANT(reply_to_next) && slots_.size() > 1 && slots_[1].done)
       std::swap(slots_[0], slots_[1]);
     auto& s = slots_.front();
+    if (now_us == 0)
+      now_us = shared_->now_us();
+    finish_call(s, now_us);
     auto before = out_.size();
     if (!s.silent)
       write_reply(s.reply, s.version, out_.back());
@@ -329,6 +340,8 @@ void ClientConnection::write_ready() {
     ++first_slot_;
   }
   auto& info = session_.info();
+  if (info.blocked && !slots_.empty())
+    show_blocked_call();
   info.waiting_replies = slots_.size();
   info.query_buffer_bytes = parser_.buffered_bytes();
   hand_over();

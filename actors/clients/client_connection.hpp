@@ -47,6 +47,8 @@ struct RedisShared {
   std::uint64_t subscriber_output_bytes = 0;
 
   const ClientLimits& limits() const { return options.environment->config->limits(); }
+  /// Of options.stages; 0 without.
+  std::uint64_t now_us() const { return options.stages ? options.stages->now() : 0; }
 };
 
 /// What only the replica can answer, and its answer. Same order in both.
@@ -107,7 +109,8 @@ class ClientConnection {
   /// This many bytes of what write() took have left.
   void transferred(std::uint64_t written);
   /// To one command. pump() writes what is ready: once for all that were answered together.
-  void answered(Answer& answer);
+  /// `now_us`: RedisShared::now_us(), read once for all of them; 0: it is read when it is needed.
+  void answered(Answer& answer, std::uint64_t now_us = 0);
   /// The client sends nothing more, and may still listen: all that it sent is done and answered, then this
   /// ends.
   void input_over();
@@ -144,7 +147,8 @@ class ClientConnection {
   }
   bool authenticated() const { return session_.authenticated(); }
   bool waits_for_node() const {
-    return !slots_.empty() || waits_for_turn() || session_.info().paused || session_.info().subscribed();
+    return !slots_.empty() || waits_for_turn() || session_.info().paused || session_.info().subscribed() ||
+           session_.info().monitor;
   }
   /// It is blocked, and nothing has ended the wait yet.
   bool waits_for_keys() const { return blocked_ != nullptr && !blocked_->ending; }
@@ -159,10 +163,28 @@ class ClientConnection {
     bool close = false;
     bool silent = false;  // its reply is not written
     RespVersion version = RespVersion::resp2;
+    Disposition disposition = Disposition::rejected;
+    bool monitored = false;  // the monitors have yet to hear of it
+    std::uint8_t database = 0;
     std::uint16_t key_slot = 0;
     std::uint32_t provisional_login = 0;  // that its answer may confirm: Login::provisional()
     std::uint64_t weight = 0;             // what Admission was charged
+    const CommandSpec* spec = nullptr;    // null: no known command of the client
+    std::uint64_t began_us = 0;
+    RedisCommand command;  // for the slow log and the monitors; empty: see CallDetail
     Reply reply;
+  };
+
+  /// What the statistics need of the few commands that are not plain.
+  struct CallDetail {
+    // In the place of Slot::command:
+    std::vector<std::string> abbreviated;
+    std::vector<std::string> monitored;
+    // Of an EXEC:
+    std::vector<QueuedCommand> queued;
+    std::vector<Bytes> requests;
+    std::vector<LocalCommand> local;
+    std::shared_ptr<const ScriptCalls> scripts;
   };
 
   /// On what terms commands are taken from the parser.
@@ -175,6 +197,7 @@ class ClientConnection {
     Waiters::Ticket ticket = 0;
     bool ending = false;
     std::optional<Reply> last_reply = {};  // see unblock()
+    std::uint64_t idle_since_us = 0;       // 0: an attempt is in flight
   };
 
   /// The reply to an EXEC, while some of its elements are missing.
@@ -258,12 +281,28 @@ class ClientConnection {
   void write_pushes();
   void note_output();
 
+  // --- connection_instruments.cpp
+  /// Right after Session::handle().
+  void begin_call(Slot& slot);
+  void keep_arguments(std::uint64_t slot, RedisCommand command);
+  /// The reply of the first slot is being written.
+  void finish_call(Slot& slot, std::uint64_t now_us);
+  void finish_queued_calls(const Slot& slot, const CallDetail& detail, std::uint64_t us);
+  void count_script_calls(const ScriptCalls& calls);
+  void count_error(std::string_view text, std::uint64_t times = 1);
+  void show_call(Slot& slot, const CallDetail* detail);
+  void show_script_calls(const CallDetail& detail, std::size_t request);
+  /// Monitors hear of a blocking command when it blocks.
+  void show_blocked_call();
+  /// The blocked command has something to do again.
+  void discount_blocked_time();
+
   // --- Replies
   void fill(std::uint64_t slot, Reply reply, bool close = false);
   /// The answer is the reply of its slot, or says why there is none.
   void pass_on(Answer& answer);
+  /// Marks the command as rejected, unless its outcome is unknown.
   Reply refusal_at(std::uint64_t slot, AnswerKind kind, const NodeAddress& leader);
-  void count_error(const Reply& reply);
   /// Writes what is next in order.
   void write_ready();
   void close_when_written();
@@ -274,6 +313,7 @@ class ClientConnection {
 
   ClientTransport& transport_;
   std::shared_ptr<RedisShared> shared_;
+  Instruments& instruments_;
   Session session_;
   RespParser parser_;
 
@@ -284,6 +324,7 @@ class ClientConnection {
   // What few slots have, by slot:
   std::map<std::uint64_t, std::function<void(Answer&)>> sequels_;  // take its answer
   std::map<std::uint64_t, Assembly> assemblies_;
+  std::map<std::uint64_t, CallDetail> details_;
   std::map<std::uint64_t, Part> parts_;          // its reply goes there
   std::map<std::uint64_t, std::string> pushes_;  // written before its reply; the next slot may have some, too
   std::uint64_t push_bytes_ = 0;
@@ -293,6 +334,8 @@ class ClientConnection {
   std::uint64_t with_transport_ = 0;           // given to it, not yet taken by the socket
   std::uint64_t reply_estimate_ = 512 * 1024;  // of large replies, decaying: bounds what is asked for at once
   std::uint64_t read_us_ = 0;                  // when the bytes came that are looked at; 0: not measured
+  std::uint64_t began_us_ = 0;                 // for the commands that are taken now
+  std::uint64_t answered_us_ = 0;              // for the replies that are written now; 0: ask the clock
   std::optional<RedisCommand> next_;           // taken from the parser, and not admitted yet
   std::uint64_t weight_ = 0;                   // of all slots that are not done
   Admission::Ticket ticket_ = 0;               // while it waits for its turn

@@ -23,7 +23,9 @@ void ClientConnection::resume_command(std::uint64_t slot, const RedisCommand& co
   own.version = session_.version();
   own.silent = session_.silent();
   held_by_ = kNoSlot;
+  begin_call(own);
   take_step(slot, command, step, terms);
+  keep_arguments(slot, command);
 }
 
 void ClientConnection::note_access(const Slot& slot, Answer& answer) {

@@ -32,6 +32,7 @@ void ClientConnection::block(std::uint64_t slot, Block step, Terms terms) {
 }
 
 void ClientConnection::attempt(std::size_t key) {
+  discount_blocked_time();
   // The client was accepted here, so it is served here whoever leads by now.
   send(blocked_->slot, blocked_->command.attempt_on(key), {.mode = blocked_->mode, .any_node = true},
        Terms::exempt);
@@ -53,6 +54,7 @@ void ClientConnection::attempt_answered(Answer& answer) {
   } else {
     return end_blocking(refusal_at(blocked_->slot, answer.kind, answer.leader));
   }
+  blocked_->idle_since_us = answered_us_ != 0 ? answered_us_ : shared_->now_us();
   if (blocked_->ending)
     end_wait();
 }
@@ -73,6 +75,7 @@ void ClientConnection::peer_closed() {
 }
 
 void ClientConnection::end_wait() {
+  discount_blocked_time();
   if (!blocked_->last_reply) {
     find_slot(blocked_->slot)->silent = true;
     closing_ = true;
@@ -84,7 +87,6 @@ void ClientConnection::end_blocking(Reply reply) {
   const auto blocked = std::move(blocked_);
   info().blocked = false;
   shared_->group.waiters().remove(blocked->ticket, !reply.is_error());
-  count_error(reply);
   fill(blocked->slot, std::move(reply));
 }
 

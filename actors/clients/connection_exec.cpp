@@ -9,12 +9,19 @@
 namespace kiwi {
 
 void ClientConnection::exec(std::uint64_t slot, ExecTransaction step, Terms terms) {
+  auto& detail = details_[slot];
+  detail.queued = std::move(step.sequel.queued);
+  detail.local = step.sequel.local;
   if (!step.request)
     return complete_exec(slot, Reply::array({}), step.sequel, Index());
   if (terms == Terms::exempt && admission_weight(*step.request) > kExemptWeight)
     terms = Terms::charged;  // it came in small pieces
   if (!send(slot, *step.request, step.route, terms))
     return end_watcher(step.watcher);
+  // The requests come last, after EXEC's own arguments.
+  auto& args = step.request->args;
+  args.erase(args.begin(), args.end() - (std::ssize(detail.queued) - std::ssize(detail.local)));
+  detail.requests = std::move(args);
   if (!step.sequel.local.empty())
     hold_until(slot);
   sequels_[slot] = [this, slot, watcher = std::move(step.watcher),

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/clients/client_connection.hpp"
+#include "server/instruments/shown_command.hpp"
 
 namespace kiwi {
 
@@ -38,8 +39,9 @@ void ConnectionGroup::change(std::uint64_t client, Do&& what) {
 void ConnectionGroup::answered(Answers& answers, std::uint64_t now_ms) {
   review_logins();
   take_effects(answers.effects);
+  const auto now_us = answers.answers.empty() ? 0 : shared_.now_us();
   for (auto& answer : answers.answers)
-    change(answer.client, [&](ClientConnection& c) { c.answered(answer); });
+    change(answer.client, [&](ClientConnection& c) { c.answered(answer, now_us); });
   settle(now_ms);
 }
 
@@ -81,6 +83,21 @@ void ConnectionGroup::start_what_is_due(std::uint64_t now_ms) {
   if (!paused_.empty() && now_ms >= pause_until_ms_)
     for (const auto client : std::exchange(paused_, {}))
       change(client, [](ClientConnection& c) { c.resume(); });
+  if (!monitor_lines_.empty())
+    feed_monitors();
+}
+
+void ConnectionGroup::feed_monitors() {
+  const auto lines = std::exchange(monitor_lines_, {});
+  for (const auto client : std::set(monitors_))
+    change(client, [&](ClientConnection& c) {
+      if (std::ranges::all_of(lines, [&c](const Reply& line) { return c.deliver(line); }))
+        return;
+      if (const auto& log = shared_.options.log)
+        log->warn("event=monitor_disconnected client={} addr={} help=\"it reads too slowly\"", client,
+                  c.info().address);
+      c.give_up();
+    });
 }
 
 void ConnectionGroup::deliver() {
@@ -136,6 +153,20 @@ void ConnectionGroup::leave(std::uint64_t client) {
   connections_.erase(client);
   subscribers_.erase(client);
   paused_.erase(client);
+  set_monitor(client, false);
+}
+
+void ConnectionGroup::set_monitor(std::uint64_t client, bool is_one) {
+  if (is_one ? monitors_.insert(client).second : monitors_.erase(client) != 0)
+    shared_.options.environment->instruments->monitored()->store(has_monitors(), std::memory_order_relaxed);
+}
+
+void ConnectionGroup::show(std::uint8_t database, std::string_view client,
+                           std::span<const std::string> arguments) {
+  const auto& instruments = *shared_.options.environment->instruments;
+  if (has_monitors())
+    monitor_lines_.push_back(
+        Reply::simple(monitor_line(instruments.unix_time_us(), database, client, arguments)));
 }
 
 void ConnectionGroup::set_subscriber(std::uint64_t client, bool is_one) {

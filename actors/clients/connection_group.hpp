@@ -10,6 +10,9 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <span>
+#include <string>
+#include <string_view>
 #include <unordered_map>
 #include <vector>
 
@@ -46,6 +49,10 @@ class ConnectionGroup {
   void leave(std::uint64_t client);
   /// Also while its first subscription is on its way.
   void set_subscriber(std::uint64_t client, bool is_one);
+  void set_monitor(std::uint64_t client, bool is_one);
+  bool has_monitors() const { return !monitors_.empty(); }
+  /// The monitors get a line for this command before settle() ends.
+  void show(std::uint8_t database, std::string_view client, std::span<const std::string> arguments);
   Waiters& waiters() { return waiters_; }
   Deliveries& deliveries() { return deliveries_; }
   void kill(std::uint64_t client);
@@ -69,6 +76,7 @@ class ConnectionGroup {
   void review_logins();
   void take_effects(ApplyEffects& effects);
   void deliver();
+  void feed_monitors();
   void drop_subscriber(std::uint64_t client, const char* reason);
   void drop_subscribers(const char* reason);
   void start_what_is_due(std::uint64_t now_ms);
@@ -81,6 +89,8 @@ class ConnectionGroup {
   Waiters waiters_;
   Deliveries deliveries_;
   std::set<std::uint64_t> subscribers_;
+  std::set<std::uint64_t> monitors_;
+  std::vector<Reply> monitor_lines_;
   std::set<std::uint64_t> paused_;
   std::uint64_t seen_user_changes_ = 0;
   std::uint64_t pause_until_ms_ = 0;

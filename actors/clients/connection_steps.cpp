@@ -14,7 +14,6 @@ void ClientConnection::ask(const ReplicaQuestion& question, std::uint64_t slot, 
     const auto* error = std::get_if<caf::error>(&answer);
     auto reply = error != nullptr ? refusal_at(slot, answer_kind_of(*error), leader_of(*error))
                                   : make_reply(std::get<Expected>(answer));
-    count_error(reply);
     fill(slot, std::move(reply));
     pump();
   });
@@ -65,6 +64,7 @@ void ClientConnection::take_step(std::uint64_t slot, const RedisCommand& command
   } else if (auto* now = std::get_if<ReplyNow>(&step)) {
     end_watcher(now->ended_watcher);
     shared_->group.set_subscriber(id(), info().subscribed());
+    shared_->group.set_monitor(id(), info().monitor);
     fill(slot, std::move(now->reply), now->close);
   } else if (!take_request_step(slot, command, step, terms) && !take_control_step(slot, step)) {
     take_node_step(slot, command, step);

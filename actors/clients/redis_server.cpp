@@ -88,6 +88,7 @@ struct ServerState : ClientHost {
 
   void start(std::shared_ptr<RedisShared> with, ListeningSocket listening) {
     shared = std::move(with);
+    shared->options.environment->instruments->open_port(shared->registry);
     shared->admission = Admission(shared->options.admission);
     shared->options.environment->acl->on_change([address = self->address()] {
       if (const auto server = caf::actor_cast<caf::actor>(address))

@@ -299,6 +299,8 @@ void RaftState::applied(Applied& m) {
   auto first = Index(m.applied.index.value + 1 - m.replies.size());
   for (auto& [i, who] : batch.waiting) answer(who.origin, ClientResponse{first + i, std::move(m.replies[i])});
   forwarded_applied(batch, m);
+  if (!m.effects.scripts.empty())
+    attach_script_calls(std::exchange(m.effects.scripts, {}));
   tell_listeners(m.effects);
   applied_stamp_ms = m.stamp_ms;
   next_deadline_ms = m.next_deadline_ms;

@@ -95,6 +95,7 @@ struct RaftState {
     std::uint64_t since_tick = 0;  // when the read came
     Origin origin;
     ClientResponse response;
+    std::shared_ptr<ScriptCalls> script_calls;
   };
   /// A question that storage has to answer first, and what its asker hears if the replica ends before that.
   struct Owed {
@@ -214,7 +215,9 @@ struct RaftState {
   void write_ended(const ClientSlot& slot);
   Outbox& outbox_for(const ClientPort& port);
   void tell_listeners(const ApplyEffects& effects);
-  void answer(Origin& origin, ClientResponse response);
+  void answer(Origin& origin, ClientResponse response, std::shared_ptr<ScriptCalls> script_calls = {});
+  /// To the answers of their entries. Requires that no read has been answered since these were applied.
+  void attach_script_calls(const std::vector<AppliedScript>& scripts);
   void refuse(Origin& origin, AnswerKind kind);
   AnswerKind refusal_of(raft::Refusal refusal) const;
   AnswerKind not_serving() const;

@@ -266,13 +266,14 @@ void RaftState::queries_answered(StateAnswers& m) {
         continue;
       }
       KIWI_MARK("read.held");
-      held.push_back(Held{a.needs_tick_ms, read->since_tick, std::move(read->origin), std::move(response)});
+      held.push_back(Held{a.needs_tick_ms, read->since_tick, std::move(read->origin), std::move(response),
+                          std::move(a.script_calls)});
       if (core->role() == raft::Role::leader)
         propose_tick();
       else
         forwarder->want_tick();
     } else {
-      answer(read->origin, std::move(response));
+      answer(read->origin, std::move(response), std::move(a.script_calls));
     }
   }
 }
@@ -282,7 +283,8 @@ void RaftState::release_held(std::uint64_t stamp_ms) {
       std::stable_partition(held.begin(), held.end(), [&](const Held& h) { return h.stamp_ms > stamp_ms; });
   if (due != held.end())
     KIWI_MARK("read.released");
-  for (auto h = due; h != held.end(); ++h) answer(h->origin, std::move(h->response));
+  for (auto h = due; h != held.end(); ++h)
+    answer(h->origin, std::move(h->response), std::move(h->script_calls));
   held.erase(due, held.end());
   if (!held.empty() && core->role() == raft::Role::leader)
     propose_tick();
@@ -303,12 +305,25 @@ void RaftState::tell_listeners(const ApplyEffects& effects) {
     for (const auto& port : listeners) outbox_for(port).effects.append(effects);
 }
 
-void RaftState::answer(Origin& origin, ClientResponse response) {
+void RaftState::attach_script_calls(const std::vector<AppliedScript>& scripts) {
+  for (auto& box : outbox)
+    for (auto& a : box.answers)
+      if (const auto found = std::ranges::lower_bound(scripts, a.index, {}, &AppliedScript::index);
+          found != scripts.end() && found->index == a.index)
+        a.script_calls = found->calls;
+}
+
+void RaftState::answer(Origin& origin, ClientResponse response, std::shared_ptr<ScriptCalls> script_calls) {
   if (auto* slot = std::get_if<ClientSlot>(&origin)) {
     write_ended(*slot);
     outbox_for(slot->port)
-        .answers.push_back(Answer{
-            slot->client, slot->slot, AnswerKind::done, std::move(response.reply), {}, response.index});
+        .answers.push_back(Answer{slot->client,
+                                  slot->slot,
+                                  AnswerKind::done,
+                                  std::move(response.reply),
+                                  {},
+                                  response.index,
+                                  std::move(script_calls)});
   } else if (auto* promise = std::get_if<caf::typed_response_promise<ClientResponse>>(&origin)) {
     promise->deliver(std::move(response));
   } else if (auto* marker = std::get_if<caf::typed_response_promise<Index>>(&origin)) {

@@ -62,7 +62,8 @@ std::uint64_t resident_bytes() {
 
 std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& options,
                                                           const storage::Identity& identity,
-                                                          const EnvironmentHook& hook) {
+                                                          const EnvironmentHook& hook,
+                                                          std::shared_ptr<Instruments> instruments) {
   auto e = std::make_shared<ServerEnvironment>();
   e->kiwi_version = KIWI_VERSION;
   std::random_device device;
@@ -97,6 +98,7 @@ std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& opt
                   .idle_timeout_s = options.idle_timeout_s,
                   .tcp_keepalive_s = options.tcp_keepalive_s};
   facts.set_log_level = [log = options.log](std::string_view level) { log->set_level(own_log_level(level)); };
+  facts.instruments = e->instruments = std::move(instruments);
   if (hook)
     hook(*e, facts);
   e->config = std::make_shared<ServerConfig>(std::move(facts));
@@ -118,16 +120,22 @@ std::function<ProcessFigures()> make_process_probe() {
       f.cpu_system_us = in_microseconds(usage.ru_stime);
       f.cpu_user_us = in_microseconds(usage.ru_utime);
     }
+    if (::getrusage(RUSAGE_THREAD, &usage) == 0) {
+      f.thread_cpu_system_us = in_microseconds(usage.ru_stime);
+      f.thread_cpu_user_us = in_microseconds(usage.ru_utime);
+    }
     f.total_memory_bytes = physical_memory_bytes();
     return f;
   };
 }
 
-std::uint64_t system_clock_ms() {
+std::uint64_t system_clock_us() {
   using namespace std::chrono;
   return static_cast<std::uint64_t>(
-      duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count());
+      duration_cast<microseconds>(system_clock::now().time_since_epoch()).count());
 }
+
+std::uint64_t system_clock_ms() { return system_clock_us() / 1000; }
 
 std::uint64_t boot_clock_us() {
   timespec now{};

@@ -19,7 +19,8 @@ using EnvironmentHook = std::function<void(ServerEnvironment&, ConfigFacts&)>;
 /// `run_id` is drawn here. CONFIG SET changes the level of `options.log`, which is required.
 std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& options,
                                                           const storage::Identity& identity,
-                                                          const EnvironmentHook& hook);
+                                                          const EnvironmentHook& hook,
+                                                          std::shared_ptr<Instruments> instruments);
 /// With every link resolved; `path` itself if there is no such file.
 std::string real_path(const std::string& path);
 /// Of physical memory, by this process.
@@ -29,6 +30,7 @@ std::function<ProcessFigures()> make_process_probe();
 
 /// Unix milliseconds.
 std::uint64_t system_clock_ms();
+std::uint64_t system_clock_us();
 /// Goes on while the machine is suspended, unlike CLOCK_MONOTONIC; nobody can set it (docs/guarantees.md).
 std::uint64_t boot_clock_us();
 

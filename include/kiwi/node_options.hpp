@@ -14,6 +14,7 @@
 #include "kiwi/log_storage.hpp"
 #include "kiwi/types/feature_level.hpp"
 #include "kiwi/types/ids.hpp"
+#include "kiwi/types/instrument_settings.hpp"
 #include "kiwi/types/machine_factory.hpp"
 #include "kiwi/types/membership.hpp"
 #include "kiwi/types/tls_options.hpp"
@@ -133,6 +134,10 @@ struct NodeOptions {
   /// CAF's IO thread serves nothing but this node, as in kiwi-node. Raft then runs there, not on the
   /// scheduler, and syncs short writes inline: that is faster, and stalls any other broker.
   bool owns_io_thread = false;
+
+  // --- Monitoring
+
+  InstrumentSettings instruments;
 };
 
 }  // namespace kiwi

@@ -6,6 +6,7 @@
 
 #include "messages/assert.hpp"
 #include "statemachine/commands/command_rows_connection.hpp"
+#include "statemachine/commands/command_rows_instruments.hpp"
 #include "statemachine/commands/command_rows_node.hpp"
 #include "statemachine/commands/command_rows_sentinel.hpp"
 #include "statemachine/commands/command_rows_session.hpp"
@@ -28,6 +29,7 @@ std::vector<CommandSpec> declared_commands() {
       {command_rows::kConnection},
       {command_rows::kNode},
       {command_rows::kSentinel},
+      {command_rows::kInstruments},
       {string_write_commands()},
       {string_read_commands()},
       {number_commands()},
@@ -152,6 +154,8 @@ std::span<const CommandSpec> subcommands_of(std::string_view container) {
       {"cluster", command_rows::kClusterSubcommands},
       {"command", command_rows::kCommandSubcommands},
       {"config", command_rows::kConfigSubcommands},
+      {"latency", command_rows::kLatencySubcommands},
+      {"slowlog", command_rows::kSlowlogSubcommands},
       {"memory", memory_subcommands()},
       {"function", function_subcommands()},
       {"object", object_subcommands()},

@@ -13,6 +13,7 @@
 #include "statemachine/engine/storage_failure.hpp"
 #include "statemachine/redis/guarded.hpp"
 #include "statemachine/redis/redis_machine_impl.hpp"
+#include "statemachine/transaction/script_calls.hpp"
 
 namespace kiwi {
 namespace {
@@ -54,6 +55,9 @@ class BatchLimits {
       effects.messages.clear();
       effects.messages_lost = true;
     }
+    for (; scripts_ < effects.scripts.size(); ++scripts_)
+      if (auto& calls = *effects.scripts[scripts_].calls; (shown_bytes_ += calls.shown_bytes) > kMaxHeldBytes)
+        calls.shown = std::vector<ScriptCalls::Shown>();
     if (effects.ready.size() > kMostReadyKeys) {
       effects.ready.clear();
       effects.all_ready = true;
@@ -79,6 +83,8 @@ class BatchLimits {
   }
 
  private:
+  std::size_t scripts_ = 0;
+  std::uint64_t shown_bytes_ = 0;
   std::uint64_t of_reads_ = 0;
   std::uint64_t of_writes_ = 0;
   std::size_t messages_ = 0;

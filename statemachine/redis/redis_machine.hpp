@@ -8,6 +8,7 @@
 // and the node stops. What a crash leaves is the state after some whole entry, from where the log is applied
 // again.
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -55,6 +56,8 @@ struct RedisMachineOptions {
   /// Simulated only: told before the state as of this applied index becomes durable without a flush that was
   /// asked for. From then on a crash may come back to it.
   std::function<void(Index applied)> before_durable;
+  /// While it is true, the commands that scripts call are handed back for MONITOR. Null: never.
+  std::shared_ptr<const std::atomic<bool>> monitored = {};
 };
 
 /// Expired keys whose bytes are removed while one entry is applied. A constant of the format (rule 7): the

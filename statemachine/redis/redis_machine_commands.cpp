@@ -14,6 +14,7 @@
 #include "statemachine/commands/dispatch.hpp"
 #include "statemachine/engine/storage_failure.hpp"
 #include "statemachine/redis/redis_machine_impl.hpp"
+#include "statemachine/transaction/script_calls.hpp"
 
 namespace kiwi {
 namespace {
@@ -48,12 +49,18 @@ Reply run_queued(Transaction& tx, const RedisCommand& exec) {
     tx.access()->begin_queued(request->caller);
     const auto left = tx.budget().bytes_left();
     replies.push_back(execute(tx, request->command));
+    tx.script_calls()->end_request(replies.back());
     // A command with one value for a reply does not charge for it.
     const auto charged = left - std::min(left, tx.budget().bytes_left());
     const auto weight = kReplyValueBytes + weight_bytes(replies.back());
     tx.budget().hold(weight - std::min(weight, charged));
   }
   return Reply::array(std::move(replies));
+}
+
+std::shared_ptr<ScriptCalls> finished(ScriptCalls calls, const Reply& reply) {
+  calls.end_request(reply);
+  return std::make_shared<ScriptCalls>(std::move(calls));
 }
 
 Reply set_keyspace_events(Transaction& tx, const RedisCommand& command) {
@@ -108,6 +115,7 @@ Reply RedisMachine::Impl::apply_command(const Entry& entry, const ClientRequest&
   Budget whole;
   ChangedKeys changed;
   Access access(*users, KIWI_MUTANT(apply_ignores_user) ? Caller{} : request.caller);
+  ScriptCalls calls{is_monitored()};
   const auto seed = entry.id.index.value + (KIWI_MUTANT(random_by_node) ? totals.queries : 0);
   Transaction tx(*overlay, inline_budget ? *inline_budget : whole,
                  {.seed = mix(seed),
@@ -115,8 +123,11 @@ Reply RedisMachine::Impl::apply_command(const Entry& entry, const ClientRequest&
                   .database = request.database,
                   .effects = &effects,
                   .changed = watches.empty() ? nullptr : &changed,
-                  .access = &access});
+                  .access = &access,
+                  .script_calls = &calls});
   auto reply = run(tx, command, entry.id.index);
+  if (!calls.empty())
+    effects.scripts.push_back({entry.id.index, finished(std::move(calls), reply)});
   if (watches.concern(changed)) {
     if (inline_budget)
       throw NotInMemory();  // a rollback would not bring the watchers back
@@ -173,14 +184,18 @@ StateAnswer RedisMachine::Impl::answer(const StateQuery& query, const Decoded<Cl
   }
   Budget whole;
   Access access(*users, request->caller);
+  ScriptCalls calls{is_monitored()};
   Transaction tx(*overlay, inline_budget ? *inline_budget : whole,
                  {.now_ms = query.now_ms,
                   .seed = mix(mix(mix(state.applied.index.value) ^ query.now_ms) ^ query.token),
                   .feature_level = membership.feature_level,
                   .database = request->database,
                   .is_query = true,
-                  .access = &access});
+                  .access = &access,
+                  .script_calls = &calls});
   answered.reply = run(tx, request->command, Index());
+  if (!calls.empty())
+    answered.script_calls = finished(std::move(calls), answered.reply);
   conclude(access, answered.reply);
   totals.keyspace_hits += tx.hits();
   totals.keyspace_misses += tx.misses();

@@ -49,6 +49,7 @@ struct RedisMachine::Impl {
   Reply run(Transaction& tx, const RedisCommand& command, Index index);
   /// Adds to the reply what the connection must know of `access`, and keeps the users that it has changed.
   void conclude(const Access& access, Reply& reply);
+  bool is_monitored() const { return monitored != nullptr && monitored->load(std::memory_order_relaxed); }
   /// After an entry or a query.
   void destroy_some_old(const Decoded<ClientRequest>& request);
   static constexpr std::size_t kForeseen = 16;
@@ -98,6 +99,7 @@ struct RedisMachine::Impl {
   std::optional<Budget> inline_budget;  // within attempt_inline()
   StateStats totals;                    // the counters in it only
   ReadDemand demand;
+  std::shared_ptr<const std::atomic<bool>> monitored;  // see RedisMachineOptions
   std::optional<StorageError> failed;
   bool closing = false;                   // the destructor waits for write_back_for_others
   std::shared_ptr<WriteBack> write_back;  // null or over: nothing is on its way

@@ -113,6 +113,7 @@ Result<std::unique_ptr<RedisMachine>> RedisMachine::open(const RedisMachineOptio
   auto impl =
       std::make_unique<Impl>(std::move(*database), options.record_cache_bytes, options.key_memory_bytes,
                              unwritten_bytes(options), least_table_bytes(options));
+  impl->monitored = options.monitored;
   try {
     impl->users_copy = std::make_shared<UsersCopy>(*impl->database->slot()->env, impl->directory());
     impl->load(initial);

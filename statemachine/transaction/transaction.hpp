@@ -26,6 +26,7 @@
 namespace kiwi {
 
 class Access;
+struct ScriptCalls;
 
 using data_format::kSystemDatabase;
 using data_format::Meta;
@@ -51,10 +52,11 @@ class Transaction {
     std::uint64_t seed = 0;
     std::uint16_t feature_level = kBaseFeatureLevel;
     std::uint8_t database = 0;
-    bool is_query = false;            // it must change nothing
-    ApplyEffects* effects = nullptr;  // an entry needs it
-    ChangedKeys* changed = nullptr;   // null: no key is watched
-    Access* access = nullptr;         // null: there are no users
+    bool is_query = false;                // it must change nothing
+    ApplyEffects* effects = nullptr;      // an entry needs it
+    ChangedKeys* changed = nullptr;       // null: no key is watched
+    Access* access = nullptr;             // null: there are no users
+    ScriptCalls* script_calls = nullptr;  // null: nobody counts them
   };
 
   /// `rows` and `budget` must outlive it.
@@ -75,6 +77,9 @@ class Transaction {
   /// A query of one command, and no script or transaction. KEYS then takes as long as it needs: it holds up
   /// one node only, and only once.
   bool is_plain_query() const { return terms_.is_query && commands_ == 1; }
+  /// That have begun, those of transactions and scripts too.
+  std::uint64_t commands() const { return commands_; }
+  ScriptCalls* script_calls() const { return terms_.script_calls; }
   /// The running command was called by a script.
   bool in_script() const { return in_script_; }
   void set_in_script(bool inside) { in_script_ = inside; }

@@ -58,8 +58,10 @@ def info_fields_are_documented(_options):
     documented = named_in_column(page[page.index("## INFO fields"):page.index("## Log events")], 1)
     with Cluster(3) as cluster:
         cluster.wait_leader().call("SET", "k", "v")
+        cluster.nodes[0].call("NOSUCH")
         shown = {name for node in cluster.nodes for name in node.info("everything")}
     fields = {re.sub(r"^(db|slave|raft_follower)\d+$", r"\1<N>", name) for name in shown}
+    fields = {re.sub(r"^(cmdstat|errorstat|latency_percentiles_usec)_.*", r"\1_<name>", name) for name in fields}
     # Some appear only during a change of membership, a snapshot transfer or an outage.
     fields |= set(re.findall(r'out\.add\(\s*"(\w+)",', sources("server")))
     expect_equal(fields ^ documented, set(), "fields in only one of INFO and docs/monitoring.md")

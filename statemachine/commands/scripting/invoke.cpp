@@ -7,6 +7,7 @@
 #include "statemachine/commands/common/arguments.hpp"
 #include "statemachine/commands/common/text.hpp"
 #include "statemachine/commands/dispatch.hpp"
+#include "statemachine/transaction/script_calls.hpp"
 
 namespace kiwi {
 namespace {
@@ -103,6 +104,18 @@ std::optional<bool> is_permitted(Transaction& tx, const RedisCommand& command) {
   return user == nullptr || !check_command(*user, *spec, command, tx.budget());
 }
 
+Reply execute_and_count(Transaction& tx, const RedisCommand& command, bool read_only) {
+  const auto begun = tx.commands();
+  auto reply = execute_for_script(tx, command, read_only);
+  if (auto* calls = tx.script_calls()) {
+    const bool executed = tx.commands() != begun || !reply.is_error();
+    calls->count(find_for_script(tx, command), executed, reply);
+    if (executed && calls->monitored)
+      calls->show(tx.database(), command);
+  }
+  return reply;
+}
+
 }  // namespace
 
 Shebang parse_shebang(Budget& budget, std::string_view text, std::string_view unended,
@@ -152,7 +165,7 @@ Reply invoke_program(Transaction& tx, Program& program, const RedisCommand& comm
        .keys = given.first(invocation.key_count),
        .arguments = given.subspan(invocation.key_count),
        .execute = [&tx,
-                   read_only](const RedisCommand& inner) { return execute_for_script(tx, inner, read_only); },
+                   read_only](const RedisCommand& inner) { return execute_and_count(tx, inner, read_only); },
        .is_permitted = [&tx](const RedisCommand& inner) { return is_permitted(tx, inner); }},
       invocation.function);
 }

@@ -8,6 +8,7 @@ kiwi_test(server_test
     command_table_test.cpp
     config_test.cpp
     info_test.cpp
+    instruments_test.cpp
     raft_commands_test.cpp
     refusal_test.cpp
     session_test.cpp

@@ -55,6 +55,8 @@ struct FullServer : Server {
     totals.admission_refusals = 1292;
     totals.backlog_bytes = 1293;
     totals.backlog_disconnections = 1294;
+    process.thread_cpu_system_us = 1115;
+    process.thread_cpu_user_us = 1116;
     totals.error_replies = 1202;
     totals.input_bytes = 1203;
     totals.output_bytes = 1204;
@@ -312,6 +314,8 @@ TEST(Info, EveryFigureIsInItsPlace) {
        "inflight_bytes=0,active=0,disk_room=enough"},
       {"used_cpu_sys", "2.000011"},
       {"used_cpu_user", "0.001112"},
+      {"used_cpu_sys_main_thread", "0.001115"},
+      {"used_cpu_user_main_thread", "0.001116"},
       {"cluster_enabled", "1"},
       {"db0", "keys=1601,expires=1602,avg_ttl=0"},
   };

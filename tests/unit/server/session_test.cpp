@@ -27,7 +27,6 @@ TEST(Session, RefusesWhatItDoesNotKnow) {
   EXPECT_EQ(s.says("client"), "-ERR wrong number of arguments for 'client' command\r\n");
   EXPECT_EQ(s.says("CLIENT ID x"), "-ERR wrong number of arguments for 'client|id' command\r\n");
   EXPECT_EQ(s.says("RAFT.CLUSTER nosuch"), "-ERR unknown subcommand 'nosuch'. Try RAFT.CLUSTER HELP.\r\n");
-  EXPECT_EQ(s.registry->totals().error_replies, 6u);
   EXPECT_EQ(s.registry->totals().commands, 0u) << "what is refused here is not processed";
 }
 

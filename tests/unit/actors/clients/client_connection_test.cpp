@@ -84,6 +84,35 @@ TEST_F(ClientConnectionTest, CommandsThatNeedNobodyElseAreAllAnsweredAtOnce) {
   EXPECT_EQ(transport.written.size(), 100 * std::string("$1\r\ne\r\n").size());
 }
 
+TEST_F(ClientConnectionTest, EachErrorReplyCountsOnce) {
+  connection.received("foo\r\nCLIENT nosuch\r\nclient\r\nSELECT 99\r\nGET k\r\n");
+  Answer moved{connection.id(), transport.submitted.at(0), AnswerKind::not_leader, {}, {}};
+  connection.answered(moved);
+  connection.pump();
+  EXPECT_EQ(shared->registry->totals().error_replies, 5u);
+  auto& stats = shared->options.environment->instruments->commands();
+  EXPECT_EQ(stats.errors(), (ErrorCounts{{"ERR", 4}, {"MOVED", 1}}));
+  EXPECT_EQ(stats.of(*find_command_name("get")).rejected, 1u);
+  EXPECT_EQ(stats.of(*find_command_name("select")).failed, 1u);
+}
+
+TEST_F(ClientConnectionTest, TimeSpentBlockedIsNoPartOfADuration) {
+  const auto now_us = std::make_shared<std::uint64_t>(1000);
+  shared->options.stages = std::make_shared<StageTimes>([now_us] { return *now_us; });
+  connection.received("BLPOP list 0\r\nECHO e\r\n");
+  *now_us += 30;
+  Answer nothing{connection.id(), transport.submitted.at(0), AnswerKind::done, Reply::nil_array(), {}};
+  connection.answered(nothing);
+  connection.pump();
+  *now_us += 5'000'000;
+  ASSERT_TRUE(connection.unblock(Reply::nil_array()));
+  connection.pump();
+  auto& stats = shared->options.environment->instruments->commands();
+  EXPECT_EQ(stats.of(*find_command_name("blpop")).total_us, 30u);
+  EXPECT_EQ(stats.of(*find_command_name("echo")).calls, 1u);
+  EXPECT_EQ(stats.of(*find_command_name("echo")).total_us, 0u);
+}
+
 TEST_F(ClientConnectionTest, ASlowSocketHoldsTheRestBackUntilItTookTheReplies) {
   shared->options.max_unsent_bytes = 10;
   transport.takes = false;

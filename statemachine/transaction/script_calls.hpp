@@ -1,0 +1,58 @@
+#pragma once
+
+// What the scripts of one entry or query have called: for the statistics and the monitors of the node whose
+// client sent it. It is no state, and no reply depends on it.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "messages/client.hpp"
+
+namespace kiwi {
+
+struct CommandSpec;
+
+struct ScriptCalls {
+  /// Of `shown`. Later calls are only counted.
+  static constexpr std::uint64_t kMaxShownBytes = 256u << 10;
+
+  struct Count {
+    const CommandSpec* spec = nullptr;
+    std::uint64_t calls = 0;
+    std::uint64_t rejected = 0;
+    std::uint64_t failed = 0;
+  };
+  struct Errors {
+    std::string prefix;
+    std::uint64_t count = 0;
+  };
+  struct Shown {
+    std::size_t request = 0;
+    std::uint8_t database = 0;
+    RedisCommand command;
+  };
+
+  /// `spec` is null for an unknown command.
+  void count(const CommandSpec* spec, bool executed, const Reply& reply);
+  void show(std::uint8_t database, const RedisCommand& command);
+  /// A client's command, or one of an EXEC, has its reply. An error that a script passes on counts once only:
+  /// as that reply.
+  void end_request(const Reply& reply);
+  bool empty() const { return counts.empty() && errors.empty(); }
+
+  bool monitored = false;   // fill `shown`
+  std::size_t request = 0;  // which of an EXEC's requests is running
+  std::vector<Count> counts = {};
+  std::vector<Errors> errors = {};
+  std::vector<Shown> shown = {};
+  std::uint64_t shown_bytes = 0;
+  Bytes last_error = {};  // empty: the last call succeeded
+};
+
+/// The first word of an error reply.
+inline std::string_view error_prefix(std::string_view text) { return text.substr(0, text.find(' ')); }
+
+}  // namespace kiwi
