@@ -60,6 +60,8 @@ find_package(LZ4 REQUIRED)
 find_package(LZF REQUIRED)
 find_package(ISAL REQUIRED)
 find_package(SLEEF REQUIRED)
+find_package(Httplib REQUIRED)
+find_package(nlohmann_json 3.11 REQUIRED)
 find_package(OpenSSL REQUIRED COMPONENTS Crypto SSL)
 
 include(KiwiTargets)

@@ -10,6 +10,7 @@ kiwi_library(actors
     clients/connection_instruments.cpp
     clients/connection_pubsub.cpp
     clients/connection_steps.cpp
+    clients/connection_tracing.cpp
     clients/port_statistics.cpp
     clients/request_backlog.cpp
     runtime/io_turn.cpp
@@ -19,6 +20,7 @@ kiwi_library(actors
     log_store/log_store_actor.cpp
     net/listener.cpp
     net/poll_set.cpp
+    raft_core/command_tracer.cpp
     raft_core/raft_address.cpp
     raft_core/raft_admin.cpp
     raft_core/raft_forwarding.cpp

@@ -5,6 +5,8 @@ kiwi_library(embedding_base
     os/memory_limit.cpp
     os/random_number.cpp
   LINK kiwi::messages)
+kiwi_library(otlp_exporter SOURCES otlp_exporter.cpp LINK kiwi::messages)
+target_link_libraries(kiwi_otlp_exporter PRIVATE Httplib::httplib $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 kiwi_library(embedding FAULT_VARIANT
   SOURCES
     admin_calls.cpp
@@ -16,7 +18,7 @@ kiwi_library(embedding FAULT_VARIANT
     redis.cpp
     replica.cpp
     start_node.cpp
-  LINK kiwi::embedding_base kiwi::actors)
+  LINK kiwi::embedding_base kiwi::otlp_exporter kiwi::actors)
 target_compile_features(kiwi_embedding PUBLIC cxx_std_20)
 target_precompile_headers(kiwi_embedding_objects REUSE_FROM kiwi_actors_objects)
 set_source_files_properties(os/process.cpp PROPERTIES COMPILE_DEFINITIONS KIWI_VERSION="${PROJECT_VERSION}")

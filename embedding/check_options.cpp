@@ -1,10 +1,12 @@
 #include "embedding/check_options.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <set>
 
 #include "embedding/option_bounds.hpp"
 #include "messages/limits.hpp"
+#include "messages/otlp_endpoint.hpp"
 #include "messages/parse_address.hpp"
 #include "messages/percentiles.hpp"
 
@@ -91,6 +93,11 @@ std::string check_options(const NodeOptions& o, OptionNames names) {
     return error;
   if (const auto error = instruments_error(o.instruments); !error.empty())
     return "instruments." + error;
+  if (const auto parsed = parse_otlp_endpoint(o.tracing.otlp_endpoint);
+      !o.tracing.otlp_endpoint.empty() && !parsed)
+    return named("tracing.otlp_endpoint", "--otlp-endpoint") + ": " + parsed.error();
+  if (std::isnan(o.tracing.sample_rate) || o.tracing.sample_rate < 0 || o.tracing.sample_rate > 1)
+    return named("tracing.sample_rate", "--trace-sample-rate") + " must be 0 to 1";
   if (o.heartbeat_ms * 2 > o.election_timeout_ms)
     return named("election_timeout_ms", "--election-timeout-ms") + " must be at least twice " +
            named("heartbeat_ms", "--heartbeat-ms");

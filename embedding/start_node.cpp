@@ -14,6 +14,7 @@
 #include "embedding/api_actor.hpp"
 #include "embedding/os/memory_limit.hpp"
 #include "embedding/os/random_number.hpp"
+#include "embedding/otlp_exporter.hpp"
 #include "statemachine/redis/redis_machine.hpp"
 #include "storage/snapshot/backup_staging.hpp"
 
@@ -213,6 +214,23 @@ NodeStart node_start(const NodeOptions& o, const NodeHooks& hooks, OpenedReplica
   return start;
 }
 
+/// Null: nothing is traced.
+std::shared_ptr<OtlpExporter> connect_tracing(const TracingSettings& settings, NodeStart& start) {
+  if (settings.otlp_endpoint.empty())
+    return nullptr;
+  auto environment = std::make_shared<ServerEnvironment>(*start.redis.environment);
+  environment->tracer = start.replica.tracer =
+      std::make_shared<Tracer>(settings.sample_rate, random_number());
+  start.redis.environment = environment;
+  return std::make_shared<OtlpExporter>(
+      OtlpExporter::Options{.endpoint = parse_otlp_endpoint(settings.otlp_endpoint).value(),
+                            .tracer = environment->tracer,
+                            .instance = to_string(start.opened.identity.node),
+                            .version = environment->kiwi_version,
+                            .steady_clock_us = boot_clock_us,
+                            .unix_clock_us = system_clock_us});
+}
+
 /// Makes the actor of the public interface, and has the node tell it of each replica.
 NodeApi connect_api(caf::actor_system& system, NodeStart& start) {
   const auto api = spawn_api(system, start.replica.place,
@@ -255,6 +273,7 @@ caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions
   node.ended_ = down->get_future().share();
   node.machine_limitations_ = plan.opened.machine_limitations;
   node.tls_ = *tls;
+  auto exporter = connect_tracing(options.tracing, plan);
   node.api_ = connect_api(system, plan);
   parts.owner = spawn_node(system, std::move(plan));
   node.owner_ = caf::actor_cast<caf::actor>(parts.owner);
@@ -263,6 +282,9 @@ caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions
     down->set_value(reason);
     caf::anon_send(caf::actor_cast<caf::actor>(api), caf::exit_msg{api.address(), reason});
   });
+  if (exporter != nullptr)
+    parts.owner->attach_functor(
+        [exporter = std::move(exporter)](const caf::error&) mutable { exporter.reset(); });
   const caf::scoped_actor self{system};
   self->request(parts.owner, caf::infinite, caf::get_atom_v)
       .receive([&](const ReplicaActor& replica) { parts.replica = replica; }, [](const caf::error&) {});

@@ -9,6 +9,7 @@ kiwi_library(messages
     frame_reader.cpp
     key_slot.cpp
     membership.cpp
+    otlp_endpoint.cpp
     parse_address.cpp
     percentiles.cpp
     reply.cpp
@@ -18,6 +19,7 @@ kiwi_library(messages
     salted_checksum.cpp
     stage_times.cpp
     storage_error.cpp
+    tracer.cpp
   LINK tl::expected cereal::cereal)
 target_link_libraries(kiwi_messages PRIVATE xxHash::xxhash)
 # What marks and mutants mean; for the laboratory only.

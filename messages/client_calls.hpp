@@ -12,6 +12,7 @@
 #include "messages/ids.hpp"
 #include "messages/membership.hpp"
 #include "messages/reply.hpp"
+#include "messages/trace_context.hpp"
 
 namespace kiwi {
 
@@ -32,6 +33,7 @@ struct ClientCommand {
   bool fast = false;      // a read that takes no longer than a lookup of its keys
   bool any_node = false;  // a follower forwards it even where it redirects other commands
   bool forward = false;   // it is served as under ReplicaOptions::forward, on a leader too
+  std::shared_ptr<TracedCommand> trace = {};  // null: it is not sampled
   auto fields() { return std::tie(client, slot, mode, payload, fast, any_node, forward); }
 };
 

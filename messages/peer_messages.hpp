@@ -11,6 +11,7 @@
 #include "messages/ids.hpp"
 #include "messages/membership.hpp"
 #include "messages/snapshot_meta.hpp"
+#include "messages/trace_context.hpp"
 
 namespace kiwi {
 
@@ -170,7 +171,8 @@ struct ForwardRequest {
   /// The leader of this term alone considers the writes, and only once: a ForwardRejection is then final.
   Term term = {};
   std::uint64_t serial = 0;  // grows with each request of a session
-  auto fields() { return std::tie(writes, read_round, wants_tick, term, serial); }
+  std::vector<ForwardedTrace> traces = {};
+  auto fields() { return std::tie(writes, read_round, wants_tick, term, serial, traces); }
 };
 
 /// A read that began before `round` was asked for is linearizable once `at` is applied.

@@ -3,6 +3,7 @@
 #include <limits>
 #include <string>
 
+#include "messages/otlp_endpoint.hpp"
 #include "messages/percentiles.hpp"
 
 namespace kiwi {
@@ -41,6 +42,21 @@ void define_instruments(CLI::App& app, InstrumentSettings& settings) {
       })
       ->option_text("LIST")
       ->default_str(percentiles_text(settings.percentiles));
+}
+
+void define_tracing(CLI::App& app, TracingSettings& settings) {
+  app.option_defaults()->group("Monitoring");
+  app.add_option("--otlp-endpoint", settings.otlp_endpoint,
+                 "Export traces to this OpenTelemetry collector, as OTLP over HTTP: http://HOST:4318")
+      ->check([](const std::string& text) {
+        const auto parsed = parse_otlp_endpoint(text);
+        return parsed || text.empty() ? std::string() : parsed.error();
+      })
+      ->option_text("URL");
+  app.add_option("--trace-sample-rate", settings.sample_rate, "The share of commands that is traced, 0 to 1")
+      ->check(CLI::Range(0.0, 1.0))
+      ->option_text("SHARE")
+      ->capture_default_str();
 }
 
 }  // namespace kiwi

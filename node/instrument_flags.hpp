@@ -7,5 +7,6 @@
 namespace kiwi {
 
 void define_instruments(CLI::App& app, InstrumentSettings& settings);
+void define_tracing(CLI::App& app, TracingSettings& settings);
 
 }  // namespace kiwi

@@ -203,6 +203,7 @@ void define_node(CLI::App& app, NodeOptions& o) {
   define_storage(app, o);
   define_log_retention(app, o);
   define_instruments(app, o.instruments);
+  define_tracing(app, o.tracing);
 }
 
 /// One definition of every flag; the environment and the config file's lines go through the same one.

@@ -12,7 +12,7 @@ packages=(
   g++ cmake ninja-build ccache
   libcaf-dev librocksdb-dev libcereal-dev libspdlog-dev libfmt-dev
   libcli11-dev libexpected-dev libxxhash-dev liblz4-dev liblzf-dev libisal-dev libsleef-dev nlohmann-json3-dev
-  liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libssl-dev
+  liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libssl-dev libcpp-httplib-dev
   libgtest-dev libgmock-dev googletest libbenchmark-dev
   clang-format clang-tidy clang flake8 mypy shellcheck
   redis-server redis-tools openssl python3 python3-redis python3-celery

@@ -14,6 +14,8 @@
 
 namespace kiwi {
 
+class Tracer;
+
 /// The Redis version whose commands and replies Kiwi speaks; clients look at it in HELLO and INFO.
 inline constexpr std::string_view kRedisVersion = "7.0.15";
 
@@ -33,6 +35,7 @@ struct ServerEnvironment {
   std::shared_ptr<Instruments> instruments = std::make_shared<Instruments>();
   std::shared_ptr<ServerConfig> config =
       std::make_shared<ServerConfig>(ConfigFacts{.instruments = instruments});
+  std::shared_ptr<Tracer> tracer = {};  // null: nothing is traced
   /// How many watchers this process has named. The ids of clients start again with each Redis port.
   std::shared_ptr<std::uint64_t> watchers = std::make_shared<std::uint64_t>();
   std::shared_ptr<Acl> acl = std::make_shared<Acl>();

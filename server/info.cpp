@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "messages/tracer.hpp"
 #include "server/client_registry.hpp"
 #include "server/node_status.hpp"
 #include "statemachine/commands/common/text.hpp"
@@ -101,6 +102,10 @@ void info_stats(const InfoSources& from, InfoText& out) {
   out.add("pubsub_patterns", subscriptions.topics(TopicKind::pattern).size());
   out.add("pubsubshard_channels", subscriptions.topics(TopicKind::shard_channel).size());
   out.add("pubsub_disconnections", totals.subscriber_disconnections);
+  if (const auto& tracer = from.environment.tracer) {
+    out.add("trace_spans_exported", tracer->exported());
+    out.add("trace_spans_dropped", tracer->dropped());
+  }
   if (!from.status.with_stats)
     return;
   out.add("log_lines_dropped", from.process.log_lines_dropped);

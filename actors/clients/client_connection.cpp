@@ -31,6 +31,7 @@ ClientConnection::ClientConnection(ClientTransport& transport, std::shared_ptr<R
     : transport_(transport),
       shared_(std::move(shared)),
       instruments_(*shared_->options.environment->instruments),
+      tracer_(shared_->options.environment->tracer.get()),
       session_(shared_->registry, shared_->options.environment, std::move(facts), transport.now_ms()),
       parser_(shared_->options.limits) {
   shared_->group.join(id(), *this);
@@ -54,6 +55,7 @@ void ClientConnection::leave() {
     if (const auto blocked = std::move(blocked_))
       shared_->group.waiters().remove(blocked->ticket, false);
     end_watcher(watcher);
+    end_traces(kNoSlot);
   } catch (const std::bad_alloc& cause) {
     log_failure(cause);  // the replicas drop a forgotten watcher when they need its space
   }
@@ -133,9 +135,12 @@ void ClientConnection::take_commands() {
       next_ = std::move(command);
       return;
     }
+    const auto sampled_us = tracer_ != nullptr && tracer_->sample() ? shared_->now_us() : 0;
     auto step = session_.handle(*command, transport_.now_ms());
     const auto slot = add_slot(session_.silent());
     begin_call(slots_.back());
+    if (sampled_us != 0)
+      begin_trace(slot, sampled_us);
     take_step(slot, *command, step, *terms);
     keep_arguments(slot, std::move(*command));
   }
@@ -266,6 +271,8 @@ bool ClientConnection::send(std::uint64_t slot, const RedisCommand& request, con
   own.provisional_login = route.mode == CommandMode::stale_read ? 0 : login.provisional();
   shared_->requests.add(id(), slot, route.mode, request, route.fast, info().database, route.any_node,
                         login.caller());
+  if (own.traced)
+    trace_request(slot);
   requests_made_ = true;
   return true;
 }
@@ -298,6 +305,8 @@ void ClientConnection::fill(std::uint64_t slot, Reply reply, bool close) {
     return;
   KIWI_ASSERT(!s->done, "each command is answered once");
   release(*s);
+  if (s->traced)
+    trace_reply(slot, reply);
   s->done = true;
   s->close = close;
   if (close)
@@ -345,6 +354,8 @@ void ClientConnection::write_ready() {
   info.waiting_replies = slots_.size();
   info.query_buffer_bytes = parser_.buffered_bytes();
   hand_over();
+  if (!traces_.empty())
+    end_traces(first_slot_);
   if (borrows && out_.empty())
     std::swap(out_, shared_->reply_buffer);
   note_output();

@@ -29,6 +29,7 @@
 #include "actors/clients/redis_server.hpp"
 #include "actors/runtime/byte_queue.hpp"
 #include "messages/resp_parser.hpp"
+#include "messages/tracer.hpp"
 #include "server/session.hpp"
 
 namespace kiwi {
@@ -165,6 +166,7 @@ class ClientConnection {
     RespVersion version = RespVersion::resp2;
     Disposition disposition = Disposition::rejected;
     bool monitored = false;  // the monitors have yet to hear of it
+    bool traced = false;
     std::uint8_t database = 0;
     std::uint16_t key_slot = 0;
     std::uint32_t provisional_login = 0;  // that its answer may confirm: Login::provisional()
@@ -185,6 +187,11 @@ class ClientConnection {
     std::vector<Bytes> requests;
     std::vector<LocalCommand> local;
     std::shared_ptr<const ScriptCalls> scripts;
+  };
+
+  struct OpenTrace {
+    Span root;
+    std::uint64_t ready_us = 0;  // when its slot was filled
   };
 
   /// On what terms commands are taken from the parser.
@@ -297,6 +304,14 @@ class ClientConnection {
   /// The blocked command has something to do again.
   void discount_blocked_time();
 
+  // --- connection_tracing.cpp
+  /// Right after begin_call().
+  void begin_trace(std::uint64_t slot, std::uint64_t parsed_us);
+  /// Its request was added last.
+  void trace_request(std::uint64_t slot);
+  void trace_reply(std::uint64_t slot, const Reply& reply);
+  void end_traces(std::uint64_t before_slot);
+
   // --- Replies
   void fill(std::uint64_t slot, Reply reply, bool close = false);
   /// The answer is the reply of its slot, or says why there is none.
@@ -314,6 +329,7 @@ class ClientConnection {
   ClientTransport& transport_;
   std::shared_ptr<RedisShared> shared_;
   Instruments& instruments_;
+  Tracer* tracer_;  // null: nothing is traced
   Session session_;
   RespParser parser_;
 
@@ -325,6 +341,7 @@ class ClientConnection {
   std::map<std::uint64_t, std::function<void(Answer&)>> sequels_;  // take its answer
   std::map<std::uint64_t, Assembly> assemblies_;
   std::map<std::uint64_t, CallDetail> details_;
+  std::map<std::uint64_t, OpenTrace> traces_;
   std::map<std::uint64_t, Part> parts_;          // its reply goes there
   std::map<std::uint64_t, std::string> pushes_;  // written before its reply; the next slot may have some, too
   std::uint64_t push_bytes_ = 0;

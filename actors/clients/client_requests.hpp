@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,10 @@ class ClientRequests {
   /// ClientCommand.
   void add(std::uint64_t client, std::uint64_t slot, CommandMode mode, const RedisCommand& command,
            bool fast = false, std::uint8_t database = 0, bool any_node = false, Caller caller = {});
+  /// The command that was added last is sampled.
+  void trace_last(const TracedCommand& trace) {
+    commands_.back().trace = std::make_shared<TracedCommand>(trace);
+  }
   bool empty() const { return commands_.empty(); }
   /// All of it, in the order it came.
   std::vector<ClientCommand> take();

@@ -135,9 +135,10 @@ void ClientConnection::show_call(Slot& slot, const CallDetail* detail) {
 void ClientConnection::show_script_calls(const CallDetail& detail, std::size_t request) {
   if (detail.scripts == nullptr)
     return;
-  for (const auto& call :
-       std::ranges::equal_range(detail.scripts->shown, request, {}, &ScriptCalls::Shown::request))
-    shared_->group.show(call.database, "lua", monitored_arguments(call.command));
+  const auto& shown = detail.scripts->shown;
+  for (auto call = std::ranges::lower_bound(shown, request, {}, &ScriptCalls::Shown::request);
+       call != shown.end() && call->request == request; ++call)
+    shared_->group.show(call->database, "lua", monitored_arguments(call->command));
 }
 
 void ClientConnection::show_blocked_call() {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
 #include "actors/interfaces.hpp"
 
@@ -13,6 +14,7 @@ struct ClientSlot {
   std::uint64_t slot = 0;
   bool write = false;      // counted in RaftState::writers until it is answered
   bool forwarded = false;  // it goes through the Forwarder, and does not depend on who leads
+  std::shared_ptr<TracedCommand> trace = {};  // null: it is not sampled
 };
 
 }  // namespace kiwi

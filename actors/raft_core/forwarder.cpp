@@ -42,6 +42,8 @@ bool Forwarder::start(Client& client, Command& command) {
   if (command.is_write || client.writes + client.reads_in_log > 0)
     return false;
   ++client.reads;
+  if (command.slot.trace != nullptr)
+    sampled_.push_back({ForwardedTrace::kRead, command.slot.trace});
   reads_.push_back({std::move(command), asked_round_ + 1});
   wants_round_ = true;
   return true;
@@ -204,6 +206,8 @@ void Forwarder::add_writes(ForwardRequest& request) {
     const auto size = write->command.payload.size();
     if ((bytes > 0 && bytes + size > kForwardRequestBytes) || bytes_in_flight_ >= kMostForwardedBytes)
       return;
+    if (const auto& trace = write->command.slot.trace)
+      sampled_.push_back({static_cast<std::uint32_t>(request.writes.size()), trace});
     request.writes.push_back(
         with_session({node_, session_, next_to_send_, first_sequence_}, write->command.payload));
     ++write->copies;
@@ -236,6 +240,9 @@ void Forwarder::read_index(const ReadIndexResponse& response) {
 
 void Forwarder::end_first_read() {
   const auto id = reads_.front().command.slot.client;
+  // It is given up before a leader was known.
+  if (!sampled_.empty() && sampled_.front().trace == reads_.front().command.slot.trace)
+    sampled_.erase(sampled_.begin());
   reads_.pop_front();
   confirmed_reads_ -= confirmed_reads_ > 0 ? 1 : 0;
   --clients_.at(id).reads;

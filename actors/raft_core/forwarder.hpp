@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -36,6 +37,11 @@ class Forwarder {
     ClientSlot slot;
     Bytes payload;
     std::uint64_t now_ms = 0;
+  };
+  /// A command of a request that is traced.
+  struct Sampled {
+    std::uint32_t write = 0;  // as in ForwardedTrace
+    std::shared_ptr<TracedCommand> trace;
   };
   /// What became of an entry with a SessionHeader.
   enum class Applied { executed, skipped, session_ended };
@@ -65,6 +71,8 @@ class Forwarder {
   // --- Outputs
   /// To be sent to the leader; call it only while one is known, until it gives nothing.
   std::optional<ForwardRequest> take_request();
+  /// Those of the last request.
+  std::vector<Sampled> take_sampled() { return std::exchange(sampled_, {}); }
   /// They must reach the state machine after the entries up to `handed_out`, and before any other.
   std::vector<Read> take_reads(Index handed_out);
   std::vector<Outcome> take_outcomes() { return std::exchange(outcomes_, {}); }
@@ -114,6 +122,7 @@ class Forwarder {
   std::uint64_t now_ticks_ = 0;
   std::map<std::uint64_t, Client> clients_;
   std::vector<Outcome> outcomes_;
+  std::vector<Sampled> sampled_;  // of the next request
 
   Index session_;  // 0: none is open
   bool opening_ = false;

@@ -21,6 +21,8 @@ void RaftState::start() {
   logged_level = core->membership().feature_level;
   forwarder.emplace(options.id, (options.raft.seed * 0x9e3779b97f4a7c15ull) ^ options.unix_clock_ms(),
                     options.request_timeout_ms / options.tick_ms + 1);
+  if (options.tracer)
+    tracer.emplace(options.tracer, options.stages);
   if (snapshots)
     self->send(snapshots, ConnectOutlet{caf::actor_cast<SnapshotOutlet>(self)});
   follow_membership();
@@ -120,6 +122,8 @@ void RaftState::schedule_extras() {
 }
 
 void RaftState::note_commits() {
+  if (tracer)
+    tracer->committed(core->commit(), core->membership());
   if (core->role() != raft::Role::leader)
     replicating.clear();
   for (; !replicating.empty() && replicating.front().last <= core->commit(); replicating.pop_front()) {
@@ -152,6 +156,8 @@ void RaftState::write_log(raft::Output& out) {
     if (taken_us != 0)
       note_stage(Stage::core, std::exchange(taken_us, 0));
     replicating.push_back({call.entries.back().id.index, handed});
+    if (tracer)
+      tracer->handed_to_log(replicating.back().last);
   }
   self->request(storage, caf::infinite, std::move(call))
       .then(
@@ -160,6 +166,8 @@ void RaftState::write_log(raft::Output& out) {
             note_stage(Stage::log_write, took);
             if (leads)
               pace.durable(took);
+            if (tracer && leads)
+              tracer->synced(m.last.index);
             core->persisted(m.write, m.last);
             drive_or_schedule();
           },
@@ -279,6 +287,10 @@ void RaftState::apply(std::vector<Entry> entries, std::vector<ReadsBetween> read
     }
   }
   batch.observed = keep_for_observer(entries);
+  if (tracer) {
+    tracer->committed(core->commit(), core->membership());
+    batch.handed_us = now_us();
+  }
   batch.handed = self->clock().now();
   applying.push_back(std::move(batch));
   if (!reads.empty())
@@ -295,6 +307,8 @@ void RaftState::applied(Applied& m) {
   const auto took = since(batch.handed);
   note_stage(Stage::apply, took);
   pace.applied(took);
+  if (tracer)
+    tracer->machine_answered(batch.handed_us);
   report_applied(batch.observed, m);
   auto first = Index(m.applied.index.value + 1 - m.replies.size());
   for (auto& [i, who] : batch.waiting) answer(who.origin, ClientResponse{first + i, std::move(m.replies[i])});

@@ -25,6 +25,7 @@
 #include <variant>
 #include <vector>
 
+#include "actors/raft_core/command_tracer.hpp"
 #include "actors/raft_core/forwarder.hpp"
 #include "actors/raft_core/observer.hpp"
 #include "actors/raft_core/replica_options.hpp"
@@ -83,6 +84,7 @@ struct RaftState {
     std::vector<Entry> observed;                                   // see keep_for_observer
     Index last;
     std::chrono::steady_clock::time_point handed{};
+    std::uint64_t handed_us = 0;  // for the tracer
   };
   /// A write of this leader that is not committed yet.
   struct Replicating {
@@ -111,6 +113,7 @@ struct RaftState {
   struct AskedRound {
     NodeId node;
     std::uint64_t round = 0;
+    std::vector<CommandTracer::Traced> traces = {};
   };
   struct ForwardedAdmin {
     std::uint64_t debt = 0;
@@ -366,6 +369,7 @@ struct RaftState {
   std::uint64_t taken_us = 0;           // when the first command since the last drive was taken up; 0: none
   std::deque<Replicating> replicating;  // in index order
   RoundPace pace;
+  std::optional<CommandTracer> tracer;  // nothing: no ClientSlot has a trace
   bool stopping = false;
   bool bootstrapping = false;
   std::uint64_t removed_since_tick = 0;  // not 0: this node knows that it was removed

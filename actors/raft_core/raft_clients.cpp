@@ -16,6 +16,11 @@ bool is_forwarded(const Origin& origin) {
   return slot != nullptr && slot->forwarded;
 }
 
+TracedCommand* trace_of(const Origin& origin) {
+  const auto* slot = std::get_if<ClientSlot>(&origin);
+  return slot != nullptr ? slot->trace.get() : nullptr;
+}
+
 }  // namespace
 
 template <class Work>
@@ -51,13 +56,15 @@ void RaftState::take_commands(Submit& m) {
   }
   commands_since_write += m.commands.size();
   for (auto& command : m.commands) {
+    auto trace = tracer ? std::move(command.trace) : nullptr;
     if (goes_to_forwarder(command)) {
       release_stale_reads(command.mode == CommandMode::write);  // none may see its connection's later write
-      forwarder->add({m.port, command.client, command.slot, false, true}, std::move(command.payload),
-                     command.mode, command.fast);
+      forwarder->add({m.port, command.client, command.slot, false, true, std::move(trace)},
+                     std::move(command.payload), command.mode, command.fast);
       continue;
     }
-    Origin origin = ClientSlot{m.port, command.client, command.slot, command.mode == CommandMode::write};
+    Origin origin = ClientSlot{m.port, command.client,  command.slot, command.mode == CommandMode::write,
+                               false,  std::move(trace)};
     switch (command.mode) {
       case CommandMode::write:
         propose_for(std::move(origin), EntryKind::command, std::move(command.payload));
@@ -137,6 +144,8 @@ void RaftState::propose_for(Origin origin, EntryKind kind, Bytes payload) {
     refuse(origin, refusal_of(index.error()));
     return;
   }
+  if (slot != nullptr && slot->trace != nullptr)
+    tracer->proposed(*index, slot->trace);
   wait_for(*index, std::move(origin));
 }
 
@@ -176,6 +185,8 @@ void RaftState::read_for(Origin origin, Bytes payload, bool fast) {
     refuse(origin, refusal_of(accepted.error()));
     return;
   }
+  if (auto* trace = trace_of(origin))
+    tracer->enter(*trace, CommandTracer::Step::read_index);
   reading.add(token, Reading{now_ticks, std::move(origin), std::move(payload), fast});
 }
 
@@ -239,9 +250,12 @@ void RaftState::ask_machine(StateQueryBatch batch, QueryKind kind) {
   const bool counted = kind == QueryKind::linearizable;
   if (counted)
     note_queries(1);
+  const auto asked_us = tracer ? now_us() : 0;
   self->request(storage, caf::infinite, std::move(batch))
       .then(
-          [this, counted](StateAnswers& m) {
+          [this, counted, asked_us](StateAnswers& m) {
+            if (tracer)
+              tracer->machine_answered(asked_us);
             const bool round_may_begin = note_queries(counted ? -1 : 0);
             queries_answered(m);
             if (!deliver_answers() && round_may_begin)
@@ -255,6 +269,8 @@ void RaftState::queries_answered(StateAnswers& m) {
     auto read = reading.take(a.token);
     if (!read)
       continue;  // given up meanwhile
+    if (auto* trace = trace_of(read->origin))
+      tracer->executed(*trace, "read");
     if (a.overloaded) {
       refuse(read->origin, AnswerKind::overloaded);
       continue;
@@ -316,6 +332,8 @@ void RaftState::attach_script_calls(const std::vector<AppliedScript>& scripts) {
 void RaftState::answer(Origin& origin, ClientResponse response, std::shared_ptr<ScriptCalls> script_calls) {
   if (auto* slot = std::get_if<ClientSlot>(&origin)) {
     write_ended(*slot);
+    if (slot->trace != nullptr)
+      tracer->executed(*slot->trace, "apply");
     outbox_for(slot->port)
         .answers.push_back(Answer{slot->client,
                                   slot->slot,
@@ -342,6 +360,8 @@ void RaftState::refuse(Origin& origin, AnswerKind kind) {
     if (kind == AnswerKind::unknown)
       KIWI_MARK("write.unknown");
     write_ended(*slot);
+    if (slot->trace != nullptr)
+      tracer->enter(*slot->trace, CommandTracer::Step::ended);
     auto leader = kind == AnswerKind::not_leader ? leader_address() : NodeAddress{};
     outbox_for(slot->port).answers.push_back(Answer{slot->client, slot->slot, kind, {}, std::move(leader)});
   } else if (auto* promise = std::get_if<caf::typed_response_promise<ClientResponse>>(&origin)) {
@@ -423,6 +443,8 @@ void RaftState::give_up_old() {
 }
 
 void RaftState::lost_leadership() {
+  if (tracer)
+    tracer->lost_leadership();
   // What is committed will be applied here, and its reply is true; apply() compares terms. The rest is
   // unknown.
   // After a transfer the successor has all of it, and commits it within an election: then it is known here.

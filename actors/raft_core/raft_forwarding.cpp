@@ -52,6 +52,8 @@ bool RaftState::drive_forwarder() {
     asked_promptly_tick = now_ticks;
     served_here = leader == options.id;
     request->term = core->term();
+    if (tracer)
+      tracer->forwarding(forwarder->take_sampled(), *request, served_here);
     send_forwarding(leader, std::move(*request));
   }
   answer_forwarded();
@@ -141,6 +143,7 @@ void RaftState::serve_forward_request(NodeId from, ForwardRequest& request) {
     request.writes.clear();
   if (from != options.id)
     commands_since_write += request.writes.size();
+  const auto first = core->last_log_id().index + 1;
   for (const auto& write : request.writes) {
     const auto header = session_of(write);
     if (header.node != from)
@@ -153,15 +156,20 @@ void RaftState::serve_forward_request(NodeId from, ForwardRequest& request) {
       break;
     }
   }
+  auto traced_reads = tracer ? tracer->served(request, first, core->last_log_id().index)
+                             : std::vector<CommandTracer::Traced>();
   if (request.read_round != 0 && core->read(next_token, Index()))
-    asked_rounds.emplace(next_token++, AskedRound{from, request.read_round});
+    asked_rounds.emplace(next_token++, AskedRound{from, request.read_round, std::move(traced_reads)});
   if (request.wants_tick && core->role() == raft::Role::leader)
     propose_tick();
 }
 
 void RaftState::read_index_ready(const raft::ReadyRead& read) {
-  if (const auto asked = asked_rounds.extract(read.token); !asked.empty())
-    send_forwarding(asked.mapped().node, ReadIndexResponse{asked.mapped().round, read.at, read.now_ms});
+  const auto asked = asked_rounds.extract(read.token);
+  if (asked.empty())
+    return;
+  for (const auto& trace : asked.mapped().traces) tracer->enter(*trace, CommandTracer::Step::confirmed);
+  send_forwarding(asked.mapped().node, ReadIndexResponse{asked.mapped().round, read.at, read.now_ms});
 }
 
 bool RaftState::leader_lacks_redis_port() const {

@@ -20,6 +20,8 @@ class logger;
 
 namespace kiwi {
 
+class Tracer;
+
 /// Makes the actor that speaks to one peer. `own` is the Hello to introduce this node with (lane left open).
 using PeerFactory =
     std::function<PeerActor(const Member& peer, const Hello& own, const ReplicaActor& replica)>;
@@ -73,6 +75,8 @@ struct ReplicaOptions {
   std::function<JoinActor()> make_joiner;
   /// Null: nothing is measured.
   std::shared_ptr<StageTimes> stages;
+  /// Takes the spans of sampled commands, and needs `stages` for its clock. Null: nothing is traced.
+  std::shared_ptr<Tracer> tracer = {};
   std::shared_ptr<spdlog::logger> log;
 };
 

@@ -138,6 +138,7 @@ struct NodeOptions {
   // --- Monitoring
 
   InstrumentSettings instruments;
+  TracingSettings tracing;
 };
 
 }  // namespace kiwi

@@ -101,6 +101,7 @@ TESTS = [
     Test("lab_shrink", 300, in_quick=False),
     Test("info_values", 60),
     Test("instruments", 180),
+    Test("tracing", 180),
     Test("load_generator", 60),
     Test("manual", 60),
     Test("feature_levels", 180),

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 namespace kiwi {
@@ -20,6 +21,14 @@ struct InstrumentSettings {
   bool latency_tracking = true;
   /// latency-tracking-info-percentiles: up to 32, each from 0 to 100.
   std::vector<double> percentiles = {50, 99, 99.9};
+};
+
+/// Of commands at the Redis port. A leader with an endpoint also exports its part of what other nodes sample.
+struct TracingSettings {
+  /// URL of an OpenTelemetry collector's HTTP port. Empty: nothing is traced.
+  std::string otlp_endpoint;
+  /// trace-sample-rate: the share of commands, from 0 to 1.
+  double sample_rate = 0.01;
 };
 
 }  // namespace kiwi

@@ -12,4 +12,5 @@ kiwi_test(messages_test
     resp_writer_test.cpp
     samples.cpp
     stage_times_test.cpp
+    tracing_test.cpp
   LINK kiwi::messages)

@@ -85,7 +85,8 @@ std::vector<PeerMessage> sample_peer_messages() {
       InstallSnapshotRequest{Term(4), sample_wide_manifest()},
       InstallSnapshotResponse{Term(4), InstallState::receiving, id, "3-1000-0123456789abcdef", 77, "why", 5},
       TimeoutNowRequest{Term(4)},
-      ForwardRequest{{Bytes(std::string("one")), Bytes(std::string("two"))}, 7, true, Term(3), 9},
+      ForwardRequest{
+          {Bytes(std::string("one")), Bytes(std::string("two"))}, 7, true, Term(3), 9, {{1, {2, 3, 4}}}},
       ReadIndexResponse{7, Index(9), 1'700'000'000'789},
       ForwardRejection{Index(5), 11, 12, AnswerKind::no_space},
       AdminRequest{3, Bytes(std::string("request"))},
