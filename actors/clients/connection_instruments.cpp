@@ -60,8 +60,10 @@ void ClientConnection::finish_call(Slot& slot, std::uint64_t now_us) {
   if (detail != nullptr && detail->scripts != nullptr)
     count_script_calls(*detail->scripts);
   const bool is_transaction = detail != nullptr && !detail->queued.empty();
-  if (is_transaction && slot.reply.elements.size() == detail->queued.size())
+  if (is_transaction && slot.reply.elements.size() == detail->queued.size()) {
     finish_queued_calls(slot, *detail, us);
+    slot.database = detail->queued.back().database;
+  }
   instruments_.count_call(*slot.spec, us, failed);
   if (instruments_.is_slow(us) && (slot.spec->flags & kFlagSkipSlowlog) == 0 &&
       (detail != nullptr || !slot.command.args.empty()))

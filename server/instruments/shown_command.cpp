@@ -46,7 +46,7 @@ bool is_secret(const RedisCommand& command, std::size_t at) {
                        : !is_harmless_parameter(command.args[at - 1].view());
   if (word_is(0, "acl"))
     return (word_is(1, "setuser") && at >= 2) || (word_is(1, "dryrun") && at >= 4);
-  // After its first address, JOIN may have credentials.
+  // JOIN takes no credentials, but people may try.
   return word_is(0, "raft.cluster") && at >= 3;
 }
 

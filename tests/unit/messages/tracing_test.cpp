@@ -13,7 +13,8 @@ namespace {
 
 std::string url_of(std::string_view text) {
   const auto endpoint = parse_otlp_endpoint(text);
-  return endpoint ? (endpoint->tls ? "https://" : "http://") + to_string(endpoint->collector) + endpoint->path : "";
+  return endpoint ? (endpoint->tls ? "https://" : "http://") + to_string(endpoint->collector) + endpoint->path
+                  : "";
 }
 
 TEST(OtlpEndpoint, TakesWhatPeopleType) {
@@ -21,12 +22,14 @@ TEST(OtlpEndpoint, TakesWhatPeopleType) {
     EXPECT_EQ(url_of(text), "http://otel:4318/v1/traces") << text;
   EXPECT_EQ(url_of("https://otel/otlp"), "https://otel:443/otlp/v1/traces");
   EXPECT_EQ(url_of("http://[fe80::1]"), "http://[fe80::1]:80/v1/traces");
-  for (const auto* text : {"", "http://", "http://:1", "otel:0", "grpc://otel", "http://a:b@otel", "otel/a\r\nb"})
+  for (const auto* text :
+       {"", "http://", "http://:1", "otel:0", "grpc://otel", "http://a:b@otel", "otel/a\r\nb"})
     EXPECT_EQ(url_of(text), "") << text;
 }
 
 TEST(OtlpEndpoint, WhatIsAcceptedIsPrintableAndReadsBackTheSame) {
-  const std::string pieces[] = {"http://", "https://", "a", ":", "80", "/", "[::1]", "/v1/traces", " ", "\n", "@"};
+  const std::string pieces[] = {"http://", "https://",   "a", ":",  "80", "/",
+                                "[::1]",   "/v1/traces", " ", "\n", "@"};
   std::mt19937 random(1);
   int accepted = 0;
   for (int i = 0; i < 20'000; ++i) {
