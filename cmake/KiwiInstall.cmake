@@ -13,6 +13,7 @@ list(TRANSFORM KIWI_PART_TARGETS PREPEND kiwi_)
 install(TARGETS kiwi kiwi_embedding kiwi_embedding_base kiwi_otlp_exporter ${KIWI_PART_TARGETS} EXPORT kiwiTargets)
 if(KIWI_BUILD_PROGRAMS)
   install(TARGETS kiwi-node)
+  install(TARGETS kiwi_conformance kiwi_simulator kiwi_storage_testing EXPORT kiwiTargets)
 endif()
 
 install(DIRECTORY include/kiwi DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} FILES_MATCHING PATTERN "*.hpp")

@@ -36,7 +36,7 @@ kiwi_compile_alone(storage log/custom_log.cpp)
 kiwi_compile_alone(storage log/log_marker.cpp log/segments/segment_scan.cpp log/segments/segment_scrub.cpp db/verify_files.cpp db/wal_file.cpp)
 kiwi_compile_alone(storage/testing sim_fs.cpp)
 # Where these are inlined into each other, g++ 12 warns falsely about std::variant.
-if(CMAKE_UNITY_BUILD AND KIWI_BUILD_PROGRAMS)
+if(CMAKE_UNITY_BUILD AND TARGET kiwi_lab_script)
   target_compile_options(kiwi_lab_script PRIVATE -Wno-maybe-uninitialized)
   target_compile_options(kiwi_lab_shrink PRIVATE -Wno-maybe-uninitialized)
 endif()

@@ -5,7 +5,7 @@
 #   scripts/laboratory.sh [--full] [--count-to FILE]
 #
 #   --full           every scenario on 50 seeds, those that processes support on processes, 2,000 campaign seeds,
-#                    and the campaign's search for the mutants that it rarely finds
+#                    100 of the lock service, and the campaign's search for the mutants that it rarely finds
 #   --count-to FILE  also writes "passed failed" there
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -96,6 +96,8 @@ if [ "$full" = yes ]; then
   part "campaign, 2,000 seeds" "$fault" fuzz --seeds 1..2000 --jobs "$jobs" --report "$reports" \
     --tally "$tally/campaign.json"
   part "campaign, 30 seeds twice" "$fault" fuzz --seeds 2001..2030 --twice --jobs "$jobs" --report "$reports"
+  part "the lock service, 100 seeds" env KIWI_SEEDS=100 "$build/tests/unit/embedding/simulator_test" \
+    --gtest_filter='*TheLockService*'
   part "mutants that the campaign finds, rare ones too" "$fault" mutants --seeds 3000 --jobs "$jobs" \
     --only "$(mutants_except "$(grep -v ' campaign$' "$directed")")"
 else

@@ -53,5 +53,4 @@ kiwi_library(storage
     db/table_scrub.cpp
     db/torn_manifest.cpp
   LINK kiwi::messages RocksDB::rocksdb-shared ISAL::isal)
-target_include_directories(kiwi_storage_objects PRIVATE ${PROJECT_SOURCE_DIR}/include)
 add_subdirectory(testing)  # without tests, too: the laboratory runs on it

@@ -17,3 +17,10 @@ endif()
 
 add_executable(lock_service main.cpp)
 target_link_libraries(lock_service PRIVATE kiwi::kiwi)
+
+# cmake --build build --target lock_table_test
+find_package(GTest QUIET)
+if(GTest_FOUND AND TARGET kiwi::simulator)
+  add_executable(lock_table_test EXCLUDE_FROM_ALL lock_table_test.cpp)
+  target_link_libraries(lock_table_test PRIVATE kiwi::kiwi kiwi::conformance kiwi::simulator GTest::gtest_main)
+endif()

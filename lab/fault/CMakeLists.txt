@@ -4,6 +4,14 @@ file(READ ${stock} KIWI_STOCK_SCENARIO)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${stock})
 configure_file(stock_scenario.hpp.in ${CMAKE_CURRENT_BINARY_DIR}/include/lab/fault/stock_scenario.hpp @ONLY)
 
+kiwi_library(lab_sim_backend
+  SOURCES progress_watch.cpp sim_backend.cpp
+  LINK kiwi::lab_run kiwi::lab_world kiwi::lab_invariants)
+target_include_directories(kiwi_lab_sim_backend PUBLIC ${CMAKE_CURRENT_BINARY_DIR}/include)
+if(NOT KIWI_BUILD_PROGRAMS)
+  return()
+endif()
+
 find_package(nlohmann_json 3.11 REQUIRED)
 kiwi_program(kiwi-fault
   SOURCES
@@ -27,14 +35,11 @@ kiwi_program(kiwi-fault
     main.cpp
     mutant.cpp
     process_runs.cpp
-    progress_watch.cpp
     report_folder.cpp
     scratch.cpp
     shrink_runs.cpp
-    sim_backend.cpp
     stop_signals.cpp
     summary.cpp
     tally.cpp
-  LINK kiwi::lab_process kiwi::lab_mutants kiwi::lab_report kiwi::lab_shrink kiwi::lab_run kiwi::lab_world kiwi::lab_invariants CLI11::CLI11 nlohmann_json::nlohmann_json)
-target_include_directories(kiwi-fault PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/include)
+  LINK kiwi::lab_process kiwi::lab_mutants kiwi::lab_report kiwi::lab_shrink kiwi::lab_sim_backend CLI11::CLI11 nlohmann_json::nlohmann_json)
 set_source_files_properties(report_folder.cpp PROPERTIES COMPILE_DEFINITIONS "KIWI_VERSION=\"${PROJECT_VERSION}\"")

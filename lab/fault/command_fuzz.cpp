@@ -9,6 +9,7 @@
 #include "lab/fault/files.hpp"
 #include "lab/fault/mutant.hpp"
 #include "lab/fault/report_folder.hpp"
+#include "lab/fault/sim_backend.hpp"
 #include "lab/fault/stock_scenario.hpp"
 #include "lab/fault/tally.hpp"
 
@@ -40,12 +41,9 @@ int fuzz(FuzzArguments& arguments) {
   }
   tl::expected<std::vector<script::Scenario>, std::string> cases;
   if (arguments.file.empty()) {
-    script::ParseOptions options;
-    // The script keeps some seconds for itself at both ends of the random block.
-    options.params["faults"] = std::to_string(arguments.seconds - 3) + "s";
-    options.params["lasting"] = std::to_string(std::min<std::uint64_t>(arguments.seconds / 3, 20)) + "s";
     arguments.campaign.min_simulated = std::chrono::seconds(arguments.seconds);
-    cases = cases_of_text("stock.scenario", std::string(kStockScenario), *seeds, options);
+    cases = cases_of_text("stock.scenario", std::string(kStockScenario), *seeds,
+                          stock_parameters(arguments.seconds));
   } else {
     cases = cases_of(arguments.file, *seeds, {});
   }

@@ -113,10 +113,23 @@ WorldOptions options_of(const script::Scenario& scenario) {
 
 }  // namespace
 
-MakeBackend make_sim_backend() {
-  return [](const script::Scenario& scenario,
-            Listener& listener) -> tl::expected<std::unique_ptr<Backend>, std::string> {
-    auto world = std::make_unique<World>(options_of(scenario), listener);
+script::ParseOptions stock_parameters(std::uint64_t seconds) {
+  script::ParseOptions options;
+  // The script keeps some seconds for itself at both ends of the random block.
+  options.params["faults"] = std::to_string(seconds - 3) + "s";
+  options.params["lasting"] = std::to_string(std::min<std::uint64_t>(seconds / 3, 20)) + "s";
+  return options;
+}
+
+MakeBackend make_sim_backend(std::function<void(WorldOptions&)> adjust) {
+  return [adjust = std::move(adjust)](
+             const script::Scenario& scenario,
+             Listener& listener) -> tl::expected<std::unique_ptr<Backend>, std::string> {
+    auto options = options_of(scenario);
+    if (adjust) {
+      adjust(options);
+    }
+    auto world = std::make_unique<World>(std::move(options), listener);
     if (const Time bound = script::cluster_settings(scenario).progress; bound > Time{0}) {
       demand_progress(*world, bound);
     }

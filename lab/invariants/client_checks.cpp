@@ -237,8 +237,12 @@ void ClientChecks::applied(NodeId node, const std::vector<Entry>& entries, const
       executed(node, entries[i], replies.at(i));
 }
 
+SessionHeader ClientChecks::header_of(const Entry& entry) const {
+  return has_sessions_ ? session_of(entry.payload) : SessionHeader{};
+}
+
 void ClientChecks::executed(NodeId node, const Entry& entry, const Reply& reply) {
-  const auto header = session_of(entry.payload);
+  const auto header = header_of(entry);
   if (header.session)
     check_session_order(header, entry.id.index);
   const auto payload = hash_of_request(entry.payload.view().substr(header.node ? kSessionHeaderBytes : 0));

@@ -20,6 +20,9 @@ class ClientChecks {
  public:
   ClientChecks(Ledger& ledger, Findings& findings) : ledger_(ledger), findings_(findings) {}
 
+  /// MachineTraits::has_sessions. Without them a payload may begin with any bytes.
+  void expect_sessions(bool expected) { has_sessions_ = expected; }
+  SessionHeader header_of(const Entry& entry) const;
   /// A node found this at its start.
   void voters(const Membership& membership) {
     if (memberships_.empty())
@@ -30,7 +33,7 @@ class ClientChecks {
   void node_gone(NodeId node);
   void asked(ConnectionId connection, NodeId node, std::string_view command_name = {});
   void submitted(ConnectionId connection, NodeId node, const ClientCommand& command);
-  void answered(ConnectionId connection, NodeId node, const Answer& answer);
+  void answered(ConnectionId connection, NodeId node, const kiwi::Answer& answer);
   void replied(ConnectionId connection, const Reply& reply);
   void gone(ConnectionId connection);
   void applied(NodeId node, const std::vector<Entry>& entries, const std::vector<Reply>& replies,
@@ -95,6 +98,7 @@ class ClientChecks {
 
   Ledger& ledger_;
   Findings& findings_;
+  bool has_sessions_ = true;
   /// With the commit index at which a leader was first seen to count by it. Ascending.
   std::vector<std::pair<Index, Membership>> memberships_;
   std::unordered_map<ConnectionId, Connection> connections_;  // never iterated

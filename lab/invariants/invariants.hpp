@@ -19,7 +19,7 @@
 
 namespace kiwi::lab::invariants {
 
-class Invariants final : public Observer {
+class Invariants : public Observer {
  public:
   /// Of these groups; empty: of all. At most 64 nodes.
   explicit Invariants(std::set<Group> groups = {});
@@ -43,9 +43,14 @@ class Invariants final : public Observer {
   void installed(NodeId node, LogId snapshot) override;
   void asked(ConnectionId connection, NodeId node, std::string_view command_name) override;
   void submitted(ConnectionId connection, NodeId node, const ClientCommand& command) override;
-  void answered(ConnectionId connection, NodeId node, const Answer& answer) override;
+  void answered(ConnectionId connection, NodeId node, const kiwi::Answer& answer) override;
   void replied(ConnectionId connection, const Reply& reply) override;
   void gone(ConnectionId connection) override;
+
+  ClientChecks& clients() { return clients_; }
+
+ protected:
+  Findings& findings() { return findings_; }
 
  private:
   /// A follower's log is purged by and by.

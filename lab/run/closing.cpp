@@ -170,11 +170,13 @@ void Closing::fresh_write() {
   const std::string value = "fresh." + std::to_string(++writes_);
   Commands::Request request;
   request.client = "lab.closing";
-  request.command = {"SET", "lab:fresh", value};
+  request.command = run_.workload ? run_.workload(writes_, true) : Words{"SET", "lab:fresh", value};
   request.timeout = std::max(deadline_ - run_.now(), kLook);
   run_.commands.execute(std::move(request), [this, value](const CommandResult& result) {
     if (result.outcome == history::Outcome::unknown && run_.now() < deadline_) {
       fresh_write();
+    } else if (run_.workload && result.outcome == history::Outcome::done) {
+      compare_digests();
     } else if (result.outcome != history::Outcome::done || !result.reply || result.reply->is_error()) {
       fail("a fresh write was not accepted: " + (result.reply ? to_text(*result.reply) : "no reply"));
     } else {

@@ -28,7 +28,9 @@ class Judge {
     if (!broken || run_.record.verdict.outcome == Outcome::fail) {
       deaths();
       members();
-      histories();
+      if (!run_.workload) {
+        histories();
+      }
     }
     if (!broken) {
       finally();

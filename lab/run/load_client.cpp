@@ -72,6 +72,9 @@ std::vector<Words> LoadClient::choose() {
     }
     point -= share.weight;
   }
+  if (const Workload& workload = load_.context_.workload) {
+    return {workload(forms_.next(), command->writes)};
+  }
   const LoadSpec& spec = load_.spec_;
   const std::string& owner = spec.stale.empty() ? spec.name : spec.stale;
   const auto key = [&] {

@@ -31,6 +31,10 @@ struct LoadCommand {
   std::uint16_t feature_level = kBaseFeatureLevel;
 };
 
+/// An application's commands in the place of all forms: a write or a read, made of a draw. Replies are then
+/// not judged as Redis's.
+using Workload = std::function<Words(std::uint64_t draw, bool writes)>;
+
 /// All of them, in the order of the documentation.
 const std::vector<LoadCommand>& load_commands();
 /// Null: no such word.

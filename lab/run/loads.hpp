@@ -37,6 +37,7 @@ struct LoadContext {
   Timeline& timeline;
   Recorder& recorder;
   Chance chance;
+  Workload workload = {};
 };
 
 /// One load. Starts and stops as often as the script likes.

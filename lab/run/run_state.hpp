@@ -41,6 +41,7 @@ class RunState {
   std::map<std::string, std::unique_ptr<Load>> loads;
   std::map<std::string, std::uint64_t> marks;
   Commands commands;
+  Workload workload;  // empty: Redis commands
 
   Time now() const { return backend.now(); }
   /// A time that a script allows, on this machine.

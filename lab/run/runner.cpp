@@ -91,7 +91,9 @@ class Run {
         state_(scenario, backend, record),
         watches_(state_),
         player_(state_, watches_),
-        closing_(state_) {}
+        closing_(state_) {
+    state_.workload = options.workload;
+  }
 
   void all() {
     if (prepare()) {
@@ -115,8 +117,8 @@ class Run {
         return false;
       }
       fit_to_cluster(*spec, state_.settings);
-      LoadContext context{state_.backend, state_.switchboard, state_.timeline, state_.recorder,
-                          state_.chance};
+      LoadContext context{state_.backend,  state_.switchboard, state_.timeline,
+                          state_.recorder, state_.chance,      state_.workload};
       state_.loads.emplace(load.name, std::make_unique<Load>(context, std::move(*spec)));
     }
     std::vector<script::Predicate> always;
@@ -348,6 +350,8 @@ class Run {
                         std::make_move_iterator(late_messages_.end()));
       std::stable_sort(happenings.begin(), happenings.end(),
                        [](const Happening& a, const Happening& b) { return a.at < b.at; });
+    }
+    if (options_.detail || options_.keeps_logs) {
       record_.node_logs = state_.backend.logs();
     }
   }

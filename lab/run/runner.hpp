@@ -41,6 +41,9 @@ struct RunOptions {
   /// What a scenario asks for that this very backend lacks, beside verbs whose row says so; such scripts are
   /// refused, too. Null: nothing.
   std::function<std::vector<std::string>(const script::Scenario&)> lacks;
+  Workload workload = {};
+  /// Keeps the nodes' logs even without `detail`.
+  bool keeps_logs = false;
 };
 
 RunRecord run_scenario(const script::Scenario& scenario, const RunOptions& options, const MakeBackend& make);

@@ -35,7 +35,7 @@ std::vector<NodeId> concrete_nodes(const Selector& selector, const Token& verb) 
     add(selector);
   }
   std::ranges::sort(nodes);
-  nodes.erase(std::ranges::unique(nodes).begin(), nodes.end());
+  nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());
   return nodes;
 }
 

@@ -31,8 +31,8 @@ class ClientWire {
  public:
   virtual ~ClientWire() = default;
   virtual void written(ConnectionId connection, std::string_view bytes) = 0;
-  /// What passes between it and the raft actor.
-  virtual void submitted(ConnectionId connection, const std::vector<ClientCommand>& commands) = 0;
+  /// What passes between it and the raft actor. The commands may be changed on their way.
+  virtual void submitted(ConnectionId connection, std::vector<ClientCommand>& commands) = 0;
   virtual void answered(ConnectionId connection, const Answers& answers) = 0;
   /// The node closed it.
   virtual void ended(ConnectionId connection) = 0;

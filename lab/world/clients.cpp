@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "messages/codec.hpp"
+
 namespace kiwi::lab {
 
 Clients::Clients(const WorldOptions& options, Agenda& agenda, Trace& trace, NodeHost& host,
@@ -131,7 +133,13 @@ void Clients::written(ConnectionId connection, std::string_view bytes) {
   });
 }
 
-void Clients::submitted(ConnectionId connection, const std::vector<ClientCommand>& commands) {
+void Clients::submitted(ConnectionId connection, std::vector<ClientCommand>& commands) {
+  if (options_.application) {
+    for (auto& command : commands) {
+      command.payload = decode_request(command.payload).value().command.args.back();
+      command.fast = false;  // or it might go through the log, between forwarded writes
+    }
+  }
   const auto* end = find(connection);
   if (observer() == nullptr || end == nullptr)
     return;

@@ -40,7 +40,7 @@ class Clients final : public ClientWire {
 
   // --- ClientWire
   void written(ConnectionId connection, std::string_view bytes) override;
-  void submitted(ConnectionId connection, const std::vector<ClientCommand>& commands) override;
+  void submitted(ConnectionId connection, std::vector<ClientCommand>& commands) override;
   void answered(ConnectionId connection, const Answers& answers) override;
   void ended(ConnectionId connection) override;
 

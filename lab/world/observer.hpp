@@ -89,7 +89,7 @@ class Observer {
   virtual void asked(ConnectionId connection, NodeId node, std::string_view command_name) = 0;
   /// The connection gives it to the raft actor, or hears from it. `slot` counts the connection's commands.
   virtual void submitted(ConnectionId connection, NodeId node, const ClientCommand& command) = 0;
-  virtual void answered(ConnectionId connection, NodeId node, const Answer& answer) = 0;
+  virtual void answered(ConnectionId connection, NodeId node, const kiwi::Answer& answer) = 0;
   /// A reply reaches the client.
   virtual void replied(ConnectionId connection, const Reply& reply) = 0;
   /// No more will be heard of it.

@@ -118,7 +118,7 @@ class SimStateMachine final : public StateMachine {
       tell_digest(true);
     auto flushed = inner_->flush();
     if (flushed && observer_ != nullptr)
-      observer_->flushed(node_, inner_->durable_applied());
+      observer_->flushed(node_, machine_ != nullptr ? inner_->durable_applied() : *flushed);
     return flushed;
   }
   Result<bool> background_work() override { return inner_->background_work(); }
@@ -142,6 +142,8 @@ class SimStateMachine final : public StateMachine {
     return inner_->durable_applied();
   }
   Result<void> request_flush() override {
+    if (machine_ == nullptr)
+      return inner_->request_flush();
     auto flushed = flush();
     if (!flushed)
       return tl::unexpected(flushed.error());
@@ -181,6 +183,9 @@ class SimStateMachine final : public StateMachine {
       if (seat_ != nullptr)
         seat_->observer_->flushed(seat_->node_, seat_->inner_->durable_applied());
       return built;
+    }
+    Result<SnapshotManifest> link_current_snapshot(const std::string& parent) override {
+      return inner_->link_current_snapshot(parent);
     }
     Result<std::vector<SnapshotFile>> link_current_files(const std::string& folder) override {
       return inner_->link_current_files(folder);

@@ -9,12 +9,12 @@
 #include "actors/raft_core/raft_actor.hpp"
 #include "actors/replica_errors.hpp"
 #include "actors/storage_errors.hpp"
+#include "lab/world/application.hpp"
 #include "lab/world/client_actor.hpp"
 #include "lab/world/join_actor.hpp"
 #include "lab/world/peer_actors.hpp"
 #include "messages/assert.hpp"
 #include "messages/codec.hpp"
-#include "statemachine/redis/redis_machine.hpp"
 
 namespace kiwi::lab {
 
@@ -128,24 +128,13 @@ OpenOptions SimNode::open_options() {
   if (options_.compaction.keep_bytes <= kSmallLog &&
       happens(ChanceStream(options_.seed, entity(), "log files").at(life_), 0.5))
     open.log_segment_bytes = kSmallLogFile;
+  if (options_.application)
+    open.log_storage = options_.application->log_storage;
   open.make_machine = [this](const std::string& dir,
                              const Membership& initial) -> Result<std::unique_ptr<StateMachine>> {
-    RedisMachineOptions options;
-    options.dir = dir;
-    options.env = &hardware_->env;
-    options.simulated = true;
-    options.block_cache_bytes = 1u << 20;
-    options.record_cache_bytes = 256u << 10;
-    options.run_queued_jobs = [this] { hardware_->env.run_jobs(); };
     const auto life = entity() + "/" + std::to_string(life_);
-    // In every other life nothing is durable before a flush.
-    if (happens(ChanceStream(options_.seed, life, "tables").at(0), 0.5))
-      options.least_table_bytes = ~std::uint64_t{0};
-    options.before_durable = [this](Index applied) {
-      if (seat_ != nullptr)
-        seat_->may_come_back_to(applied);
-    };
-    auto machine = RedisMachine::open(options, initial);
+    auto machine = options_.application ? options_.application->open_machine(dir, initial, hardware_->env)
+                                        : open_redis_machine(dir, initial);
     if (!machine)
       return tl::unexpected(machine.error());
     return std::make_unique<SimStateMachine>(
@@ -451,6 +440,8 @@ void SimNode::asked_another(ConnectionId connection, std::optional<std::string> 
 
 const ScheduledActor& SimNode::run_one() {
   const auto& who = coordinator_->run_one();
+  if (options_.application)
+    hardware_->env.run_jobs();
   coordinator_->busy_until(host_.world_now() + drawn(cost_, options_.message));
   return who;
 }

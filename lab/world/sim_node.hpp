@@ -171,6 +171,7 @@ class SimNode final : public CoordinatorHost {
  private:
   class LogSink;
   OpenOptions open_options();
+  Result<std::unique_ptr<StateMachine>> open_redis_machine(const std::string& dir, const Membership& initial);
   NodeStart node_start(OpenedReplica opened);
   PeerActor make_peer(const Member& peer, const Hello& own, const ReplicaActor& replica);
   caf::actor serve_clients(const ReplicaActor& replica);

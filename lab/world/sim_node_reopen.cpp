@@ -1,8 +1,30 @@
-// A simulated node that opens its data again in the same process (actors/lifecycle/node_actor.hpp).
+// A simulated node opens its data: at its start, or again in the same process
+// (actors/lifecycle/node_actor.hpp).
 
 #include "lab/world/sim_node.hpp"
+#include "statemachine/redis/redis_machine.hpp"
 
 namespace kiwi::lab {
+
+Result<std::unique_ptr<StateMachine>> SimNode::open_redis_machine(const std::string& dir,
+                                                                  const Membership& initial) {
+  RedisMachineOptions options;
+  options.dir = dir;
+  options.env = &hardware_->env;
+  options.simulated = true;
+  options.block_cache_bytes = 1u << 20;
+  options.record_cache_bytes = 256u << 10;
+  options.run_queued_jobs = [this] { hardware_->env.run_jobs(); };
+  const auto life = entity() + "/" + std::to_string(life_);
+  // In every other life nothing is durable before a flush.
+  if (happens(ChanceStream(options_.seed, life, "tables").at(0), 0.5))
+    options.least_table_bytes = ~std::uint64_t{0};
+  options.before_durable = [this](Index applied) {
+    if (seat_ != nullptr)
+      seat_->may_come_back_to(applied);
+  };
+  return RedisMachine::open(options, initial);
+}
 
 Result<OpenedReplica> SimNode::reopen() {
   // Whatever the process before it still holds in RocksDB's queues is gone with its databases.

@@ -41,6 +41,7 @@ struct Spread {
 };
 
 class Observer;
+struct Application;
 
 struct WorldOptions {
   std::uint64_t seed = 1;
@@ -101,6 +102,8 @@ struct WorldOptions {
 
   /// Sees the insides of the nodes; null: nobody does. Changes nothing in the run.
   std::shared_ptr<Observer> observer;
+  /// Null: the Redis state machine and the segment log.
+  std::shared_ptr<const Application> application;
 };
 
 }  // namespace kiwi::lab

@@ -80,6 +80,7 @@ EXTRA = {
     # A log store does its IO through RocksDB's Env, which the simulator replaces.
     "include/kiwi/log_storage.hpp": {"rocksdb/status.h"},
     "statemachine/commands/acl/passwords.cpp": {"openssl/"},
+    "include/kiwi/testing/conformance.hpp": {"gtest/"},
     "statemachine/commands/geo/geohash.cpp": {"sleef.h"},
     "statemachine/commands/dump/payload.cpp": {"isa-l/"},
     "statemachine/commands/dump/rdb_io.cpp": {"liblzf/"},

@@ -7,7 +7,7 @@ import shutil
 from kiwi import resp
 from kiwi.check import eventually, expect, expect_equal, run, run_cases
 from kiwi.cluster import Cluster
-from kiwi.commands import BAD_DIRECTORY, BAD_USAGE, DAMAGED, IN_USE, TORN_WRITE, command, flip, inspect
+from kiwi.commands import BAD_DIRECTORY, BAD_USAGE, DAMAGED, IN_USE, TORN_WRITE, command, flip, image_of, inspect
 
 
 def fill(node, count, size=100, prefix="k", rng=None):
@@ -185,8 +185,25 @@ def killed_nodes_are_whole(options):
             cluster.wait_leader()
 
 
+def custom_log_store(options):
+    """A directory whose log lies in an application's store is rejected by name, and stays as it is."""
+    with Cluster(1) as cluster:
+        node = cluster.nodes[0]
+        node.stop()
+        with open(os.path.join(node.dir, "log", "KIWI-LOG"), "w", encoding="ascii") as marker:
+            marker.write("kiwi log store: rocksdb\nformat 5\ninstance 0000000000000001\nsalt 0000000000000002\n"
+                         "checksum 08be034c44f0f561\n")
+        before = [image_of(os.path.join(node.dir, part)) for part in ("log", "data")]
+        for words in (["inspect", node.dir], ["--dir", node.dir],
+                      ["recover", "--unsafe-sole-survivor", "--accept-data-loss", "--dir", node.dir],
+                      ["backup", "--dir", node.dir, "--to", node.dir + ".backup"]):
+            said = command(*words, exit_code=BAD_DIRECTORY)
+            expect("was made with the log store" in said and "rocksdb" in said, f"{words[0]} says: {said}")
+        expect_equal([image_of(os.path.join(node.dir, part)) for part in ("log", "data")], before, "the directory")
+
+
 def main(options):
-    run_cases(options, [figures, flipped_bits, incoming_part, killed_nodes_are_whole])
+    run_cases(options, [figures, flipped_bits, incoming_part, killed_nodes_are_whole, custom_log_store])
 
 
 if __name__ == "__main__":

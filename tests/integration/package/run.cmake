@@ -37,4 +37,6 @@ step("configure the lock service" ${CMAKE_COMMAND} -S ${WORK}/lock_service -B ${
   -D CMAKE_CXX_COMPILER_LAUNCHER=${LAUNCHER} -D CMAKE_FIND_USE_PACKAGE_REGISTRY=OFF)
 step("build the lock service" ${CMAKE_COMMAND} --build ${WORK}/lock_service/build)
 step("run the lock service" ${WORK}/lock_service/build/lock_service ${WORK}/lock_service/data)
+step("build its tests" ${CMAKE_COMMAND} --build ${WORK}/lock_service/build --target lock_table_test)
+step("run its tests" ${WORK}/lock_service/build/lock_table_test --gtest_filter=-RocksDbLog.*/power_failure)
 file(REMOVE_RECURSE ${WORK})

@@ -4,7 +4,6 @@ kiwi_test(storage_log_store_test
 kiwi_test(storage_custom_log_test
   SOURCES log/custom_log_test.cpp
   LINK kiwi::storage)
-target_include_directories(storage_custom_log_test PRIVATE ${PROJECT_SOURCE_DIR}/include)
 kiwi_test(storage_segment_damage_test
   SOURCES log/segments/segment_damage_test.cpp
   LINK kiwi::storage)
