@@ -49,7 +49,7 @@ void check_snapshot(const Reference& reference, const std::string& root) {
       const Disk disk(root + "/follower" + std::to_string(index));
       TestedReplica follower(reference, disk);
       follower.apply_until(index);
-      follower.install(snapshot);
+      follower.install(snapshot.manifest.meta, follower.receive(snapshot));
       follower.apply_until(Reference::kEntries);
       under("closed and opened", [&] {
         follower.reopen();
@@ -108,7 +108,8 @@ void check_crashes_in_install(const Reference& reference, const std::string& roo
   TestedReplica follower(reference, disk);
   follower.apply_until(kQuarter);
   follower.flush();
-  check_each_step(reference, disk, follower, [&] { follower.install(snapshot); });
+  const auto folder = follower.receive(snapshot);
+  check_each_step(reference, disk, follower, [&] { follower.install(snapshot.manifest.meta, folder); });
 }
 
 }  // namespace

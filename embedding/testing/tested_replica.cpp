@@ -248,9 +248,7 @@ std::string TestedReplica::receive(const BuiltSnapshot& snapshot) {
   return folder;
 }
 
-void TestedReplica::install(const BuiltSnapshot& snapshot) {
-  const auto& meta = snapshot.manifest.meta;
-  const auto folder = receive(snapshot);
+void TestedReplica::install(const SnapshotMeta& meta, const std::string& folder) {
   const bool recorded = !opened_.machine->traits().writes_install_intent;
   if (recorded)
     must(storage::record_install_attempt(&disk_.env(), disk_.root(), meta), "recording the install");

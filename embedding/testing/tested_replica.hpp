@@ -61,11 +61,12 @@ class TestedReplica {
   void request_flush();
   /// Applies some more entries before it reads the files.
   BuiltSnapshot build_snapshot();
-  void install(const BuiltSnapshot& snapshot);
+  /// Returns the folder with its files.
+  std::string receive(const BuiltSnapshot& snapshot);
+  void install(const SnapshotMeta& meta, const std::string& folder);
 
  private:
   void do_background_work();
-  std::string receive(const BuiltSnapshot& snapshot);
 
   const Reference& reference_;
   const Disk& disk_;
