@@ -86,7 +86,8 @@ TEST_F(ClientConnectionTest, CommandsThatNeedNobodyElseAreAllAnsweredAtOnce) {
 
 TEST_F(ClientConnectionTest, EachErrorReplyCountsOnce) {
   connection.received("foo\r\nCLIENT nosuch\r\nclient\r\nSELECT 99\r\nGET k\r\n");
-  Answer moved{connection.id(), transport.submitted.at(0), AnswerKind::not_leader, {}, {}};
+  Answer moved{
+      connection.id(), transport.submitted.at(0), AnswerKind::not_leader, {}, {"10.0.0.2", 7002, 17002}};
   connection.answered(moved);
   connection.pump();
   EXPECT_EQ(shared->registry->totals().error_replies, 5u);
