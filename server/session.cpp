@@ -110,9 +110,7 @@ Step Session::run_queued(const RedisCommand& command, std::uint64_t now_ms) {
   const auto& spec = *find_command(command);
   if (spec.name == "monitor")
     return reply_now(Reply::error("ERR MONITOR isn't allowed for DENY BLOCKING client"));
-  users_are_current_ = true;
-  login_.follow_users();
-  auto refused = login_.unrestricted() ? std::nullopt : check_access(spec, command, true, now_ms);
+  auto refused = check_again(command, true, now_ms);
   return refused ? std::move(*refused) : run(spec, command, now_ms);
 }
 

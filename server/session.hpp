@@ -148,6 +148,8 @@ class Session {
 
   /// After AwaitUsers, with the same command.
   Step resume(const RedisCommand& command, std::uint64_t now_ms);
+  /// After a read barrier, for a command that was admitted before it. Nothing: it is still permitted.
+  std::optional<Step> check_again(const RedisCommand& command, bool queued, std::uint64_t now_ms);
   /// For a LocalCommand of a transaction that has run.
   Step run_queued(const RedisCommand& command, std::uint64_t now_ms);
   /// For CLIENT PAUSE WRITE.
@@ -243,9 +245,9 @@ class Session {
   std::shared_ptr<const ServerEnvironment> environment_;
   ClientInfo info_;
   Login login_;
-  Users::Pointer subscriptions_checked_for_;
-  bool users_are_current_ = false;         // as far as a read barrier for this command could make them
-  std::optional<TransactionQueue> queue_;  // since MULTI
+  Users::Pointer subscriptions_checked_for_;  // all of them; null: for no one user
+  bool users_are_current_ = false;            // as far as a read barrier for this command could make them
+  std::optional<TransactionQueue> queue_;     // since MULTI
   Watcher watcher_;
   Handled handled_;
   bool replies_off_ = false;

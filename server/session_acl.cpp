@@ -12,10 +12,25 @@
 #include "statemachine/transaction/command_error.hpp"
 
 namespace kiwi {
+namespace {
+
+bool have_same_channels(const User& one, const User& other) {
+  return std::ranges::equal(one.selectors, other.selectors, [](const Selector& a, const Selector& b) {
+    return a.all_channels == b.all_channels && a.channels == b.channels;
+  });
+}
+
+}  // namespace
 
 Step Session::resume(const RedisCommand& command, std::uint64_t now_ms) {
   users_are_current_ = true;
   return admit(*find_command(command), command, now_ms);
+}
+
+std::optional<Step> Session::check_again(const RedisCommand& command, bool queued, std::uint64_t now_ms) {
+  users_are_current_ = true;
+  login_.follow_users();
+  return login_.unrestricted() ? std::nullopt : check_access(*find_command(command), command, queued, now_ms);
 }
 
 std::optional<Step> Session::check_access(const CommandSpec& spec, const RedisCommand& command, bool queued,
@@ -99,6 +114,10 @@ Step Session::change_users(const CommandSpec& spec, const RedisCommand& command)
 
 std::optional<Reply> Session::check_subscribe(const Subscribe& wanted) {
   login_.follow_users();
+  if (!info_.subscribed())
+    subscriptions_checked_for_ = login_.user();
+  else if (subscriptions_checked_for_ != login_.user())
+    subscriptions_checked_for_ = nullptr;
   if (login_.unrestricted())
     return std::nullopt;
   if (!authenticated())
@@ -118,12 +137,16 @@ bool Session::may_stay() {
   if (login_.deleted())
     return false;
   if (!authenticated())
-    return !info_.subscribed();
+    return !info_.subscribed() && !info_.monitor;
   const auto& user = login_.user();
-  if (!info_.subscribed() || std::exchange(subscriptions_checked_for_, user) == user)
+  if (!info_.subscribed())
+    return true;
+  const auto before = std::exchange(subscriptions_checked_for_, user);
+  if (before == user || user->selectors.front().all_channels ||
+      (before && have_same_channels(*before, *user)))
     return true;
   try {
-    Budget budget;
+    Budget budget(kConnectionCheckSteps);
     return std::ranges::all_of(kTopicKinds, [&](TopicKind kind) {
       return std::ranges::all_of(registry_->subscriptions().names_of(info_.id, kind), [&](const auto& name) {
         return may_use_channel(*user, name, kind == TopicKind::pattern, budget);

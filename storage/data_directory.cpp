@@ -19,8 +19,8 @@ namespace kiwi::storage {
 namespace {
 
 // What a node keeps in its directory; see docs/formats.md.
-constexpr std::array<std::string_view, 7> kOwnNames = {"LOCK",      "data",  "data.old", "log",
-                                                       "snapshots", "users", "users.tmp"};
+constexpr std::array<std::string_view, 7> kOwnNames = {"LOCK",      "data",     "data.old", "log",
+                                                       "snapshots", kUsersFile, "users.tmp"};
 
 bool is_own(std::string_view name) {
   return name == "." || name == ".." || name == kLostAndFound || name.starts_with(kDamagedDataPrefix) ||
@@ -72,6 +72,15 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::open(const std::string& di
 }
 
 std::optional<std::uint64_t> DataDirectory::free_bytes() const { return storage::free_bytes(env_, dir_); }
+
+Result<void> DataDirectory::remove_users() {
+  const auto path = dir_ + "/" + kUsersFile;
+  if (env_->FileExists(path).IsNotFound())
+    return {};
+  if (const auto removed = remove_file_durably(*env_, dir_, kUsersFile); !removed.ok())
+    return failed(kind_of_failure(removed), "cannot remove " + path + ": " + removed.ToString());
+  return {};
+}
 
 DataDirectory::~DataDirectory() { env_->UnlockFile(lock_); }
 

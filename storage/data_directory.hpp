@@ -21,6 +21,8 @@ namespace kiwi::storage {
 /// In DIR from the first to the last moment of a restore (node/commands/restore.cpp): with it, DIR is no
 /// node's.
 inline constexpr std::string_view kRestoringFile = "KIWI-RESTORING";
+/// See statemachine/redis/users_copy.hpp.
+inline constexpr const char* kUsersFile = "users";
 
 /// Holds DIR/LOCK for as long as it lives.
 class DataDirectory {
@@ -32,6 +34,8 @@ class DataDirectory {
   ~DataDirectory();
   /// See disk_space.hpp.
   std::optional<std::uint64_t> free_bytes() const;
+  /// Durably. For a node that starts anew: the file would count until the new log has passed its index.
+  Result<void> remove_users();
   DataDirectory(const DataDirectory&) = delete;
   DataDirectory& operator=(const DataDirectory&) = delete;
 

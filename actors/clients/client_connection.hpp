@@ -262,6 +262,10 @@ class ClientConnection {
   // --- connection_acl.cpp
   void await_users(std::uint64_t slot, const RedisCommand& command, Terms terms);
   void resume_command(std::uint64_t slot, const RedisCommand& command, Terms terms);
+  /// A node step that the leader may do for this node, without knowing the user.
+  bool may_be_forwarded(const Step& step) const;
+  /// Takes such a step only if a read barrier succeeds, and the user may still run the command.
+  void check_and_forward(std::uint64_t slot, const RedisCommand& command, const Step& step, Terms terms);
   /// Takes from an answer what it says about the user, and leaves the reply.
   void note_access(const Slot& slot, Answer& answer);
 

@@ -79,6 +79,8 @@ bool ClientConnection::take_request_step(std::uint64_t slot, const RedisCommand&
     send(slot, other->request, other->route, terms);
   } else if (std::holds_alternative<AwaitUsers>(step)) {
     await_users(slot, command, terms);
+  } else if (may_be_forwarded(step)) {
+    check_and_forward(slot, command, step, terms);
   } else if (const auto* publish = std::get_if<Publish>(&step)) {
     send_then(slot, command, publish->route, terms,
               [this, slot, publication = publish->publication](const Answer& a) {

@@ -194,6 +194,8 @@ Result<OpenedReplica> open_replica(const OpenOptions& o) {
     auto identity = identity_for_new(o);
     if (!identity)
       return tl::unexpected(identity.error());
+    if (auto removed = opened.directory->remove_users(); !removed)
+      return tl::unexpected(removed.error());
     if (auto made = storage::LogStore::create(log, *identity); !made)
       return tl::unexpected(made.error());
     opened.created = true;

@@ -28,7 +28,7 @@ inline constexpr std::uint64_t kConnectionCheckSteps = 1u << 20;
 class Acl {
  public:
   struct Options {
-    /// The default user's password while it has no replicated one. Empty: none.
+    /// The default user's password while that user is `nopass`. Empty: none.
     std::string requirepass = {};
     std::string recovery_password = {};  // empty: none
     /// 64 bits fit for a secret, for ACL GENPASS. Empty: that command fails.

@@ -10,6 +10,7 @@ namespace kiwi {
 Login::Login(const Acl& acl, std::string& name) : acl_(acl), name_(name) { reset(); }
 
 void Login::reset() {
+  lost_other_user_ = false;
   end();
   review();
 }
@@ -52,9 +53,10 @@ void Login::review() {
       caller_.proof = *proof;
       return;
     }
+    lost_other_user_ = user_->id != Caller::kDefaultUser;
     end();
   }
-  if (!deleted_ && acl_.is_open(*users))
+  if (!deleted_ && !lost_other_user_ && acl_.is_open(*users))
     begin(users->with_id(Caller::kDefaultUser), {Caller::kDefaultUser, Caller::kNoPassword}, {});
 }
 

@@ -56,6 +56,7 @@ class Login {
   std::uint32_t serial_ = 0;
   bool unrestricted_ = false;
   bool deleted_ = false;
+  bool lost_other_user_ = false;  // so it does not become the default user, who may have more rights
 };
 
 }  // namespace kiwi

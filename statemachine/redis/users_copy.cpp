@@ -7,13 +7,13 @@
 #include "messages/hex.hpp"
 #include "rocksdb/env.h"
 #include "statemachine/engine/storage_failure.hpp"
+#include "storage/data_directory.hpp"
 #include "storage/fs/durable_dir.hpp"
 #include "storage/fs/storage_status.hpp"
 
 namespace kiwi {
 namespace {
 
-constexpr const char* kUsersFile = "users";
 constexpr std::size_t kHexDigits = 16;
 
 std::string with_checksum(const std::string& content) { return hex(checksum64(content)) + content; }
@@ -22,7 +22,7 @@ std::string with_checksum(const std::string& content) { return hex(checksum64(co
 
 UsersCopy::UsersCopy(rocksdb::Env& env, std::string dir) : env_(env), dir_(std::move(dir)) {
   constexpr storage::Doing kOpening{StorageSubject::identity, StorageVerb::open};
-  const auto path = dir_ + "/" + kUsersFile;
+  const auto path = dir_ + "/" + storage::kUsersFile;
   std::string file;
   auto status = env_.FileExists(path);
   if (status.IsNotFound())
@@ -56,11 +56,11 @@ void UsersCopy::update(const std::shared_ptr<const Users>& users, Index applied)
   if (listener_)
     listener_(users_);
   const auto status =
-      storage::write_file_durably(env_, dir_, kUsersFile, with_checksum(hex(applied.value) + text));
+      storage::write_file_durably(env_, dir_, storage::kUsersFile, with_checksum(hex(applied.value) + text));
   if (!status.ok())
     throw StorageFailure(storage::to_error(
         status, {StorageSubject::state_machine, StorageVerb::write, StorageOutcome::unknown},
-        dir_ + "/" + kUsersFile));
+        dir_ + "/" + storage::kUsersFile));
 }
 
 }  // namespace kiwi

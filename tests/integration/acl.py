@@ -113,6 +113,32 @@ def blocked_clients_are_checked_when_served(options):
         expect_equal(options.admin.call("LLEN", "jobs"), 1, "the element is still there")
 
 
+def a_deleted_user_does_not_stay_blocked(options):
+    with new_user(options, "reader", "+@all ~*") as user:
+        ok(user, "READONLY")
+        user.send("XREAD", "BLOCK", 0, "STREAMS", "events", "$")
+        eventually(PATIENCE, "it blocks", lambda: b"blocked_clients:1" in options.admin.call("INFO", "clients"))
+        options.admin.call("ACL", "DELUSER", "reader")
+        user.wait_closed()
+
+
+def a_monitor_goes_with_its_login(options):
+    with new_user(options, "watcher", "+monitor") as user:
+        ok(user, "MONITOR")
+        ok(options.admin, "ACL", "SETUSER", "watcher", "off")
+        user.wait_closed()
+
+
+def subscriptions_are_checked_within_a_budget(options):
+    with new_user(options, "listener", "+@all &*:events") as user:
+        for i in range(8):  # each takes a quarter of the budget
+            user.call("SUBSCRIBE", f"{i}{'x' * 250_000}:events")
+        ok(options.admin, "ACL", "SETUSER", "listener", "-get")
+        expect_equal(user.call("PING"), [b"pong", b""], "the channel rules are as before")
+        ok(options.admin, "ACL", "SETUSER", "listener", "&more")
+        user.wait_closed()
+
+
 def permissions_are_those_of_redis(options):
     rng = random.Random(options.seed)
     with RedisReference() as reference, reference.connect(PATIENCE) as redis:
@@ -170,8 +196,10 @@ def main(options):
             eventually(PATIENCE, "feature level 3", lambda: options.admin.call("HLEN", "h") == 0)
             run_cases(options, [every_command_needs_the_password, every_command_needs_its_permission,
                                 scripts_need_each_permission, transactions_are_checked_when_they_run,
-                                blocked_clients_are_checked_when_served, permissions_are_those_of_redis,
-                                strangers_hold_little_memory, users_and_the_log_are_bounded])
+                                blocked_clients_are_checked_when_served, a_deleted_user_does_not_stay_blocked,
+                                a_monitor_goes_with_its_login, subscriptions_are_checked_within_a_budget,
+                                permissions_are_those_of_redis, strangers_hold_little_memory,
+                                users_and_the_log_are_bounded])
 
 
 if __name__ == "__main__":

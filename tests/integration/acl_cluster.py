@@ -2,7 +2,9 @@
 lock-out works, and no password is in any file."""
 import functools
 import os
+import shutil
 
+from kiwi import resp
 from kiwi.check import eventually, expect, expect_equal, run, run_cases
 from kiwi.cluster import Cluster
 from kiwi.commands import BAD_DIRECTORY, command
@@ -153,6 +155,45 @@ def requirepass_needs_no_feature_level(_options):
             fails(client, "feature level 3", "ACL", "SETUSER", "app")
 
 
+def a_revoked_login_does_not_become_the_default_user(_options):
+    with Cluster(1) as cluster, plain(cluster.wait_leader()) as admin:
+        ok(admin, "ACL", "SETUSER", "app", "on", ">" + APP, "+ping")
+        with log_in(cluster.nodes[0], "app", APP) as app:
+            for rule in ("off", "+get"):
+                ok(admin, "ACL", "SETUSER", "app", rule)
+                fails(app, "NOAUTH", "FLUSHALL")
+            expect_equal(app.pipeline([("RESET",), ("PING",)]), ["RESET", "PONG"], "as a new connection")
+
+
+def a_new_node_inherits_no_users(_options):
+    with Cluster(1) as cluster:
+        node = cluster.wait_leader()
+        expect_equal(node.call("CONFIG", "SET", "requirepass", DEFAULT), "OK", "CONFIG SET")
+        node.kill9()
+        for name in ("data", "log", "snapshots"):
+            shutil.rmtree(os.path.join(node.dir, name), ignore_errors=True)
+        expect_equal(node.start().wait_port().call("PING"), "PONG", "without the old password")
+
+
+def outdated_users_command_no_leader(_options):
+    """The node knows the leader, and waits for a snapshot that takes a minute."""
+    with Cluster(3, extra=[*FLAGS, "--snapshot-rate", "128KiB", "--request-timeout-ms", "3000"]) as cluster:
+        leader = cluster.wait_leader()
+        node = cluster.followers(leader)[0]
+        expect_equal(node.call("ACL", "SETUSER", "admin", "on", ">" + ADMIN, "+@all"), "OK", "SETUSER")
+        expect(isinstance(node.call("RAFT.DIGEST"), int), "a node that has caught up forwards")
+        expect_equal(node.stop(), 0, "exit code")
+        expect_equal(leader.call("ACL", "DELUSER", "admin"), 1, "DELUSER")
+        expect_equal(leader.call("SET", "large", os.urandom(8 << 20), timeout=PATIENCE), "OK", "SET")
+        purge_beyond(cluster, leader.applied() + 10)
+        node.start().wait_port()
+        eventually(PATIENCE, "it knows the leader", lambda: node.info()["raft_leader"] == str(leader.id))
+        with log_in(node, "admin", ADMIN) as admin:
+            replies = admin.pipeline([("RAFT.DIGEST",), ("RAFT.NODE", "REMOVE", node.id)])
+            expect(all(isinstance(reply, resp.Error) for reply in replies), f"a deleted user was obeyed: {replies}")
+        expect_equal(len(leader.call("RAFT.NODES")), 3, "members")
+
+
 def no_password_is_written(options):
     for node in options.cluster.nodes:
         shown = [node.call(*asked) for asked in [("INFO", "everything"), ("CONFIG", "GET", "*"), ("ACL", "LIST"),
@@ -173,7 +214,9 @@ def main(options):
         run_cases(options, [a_change_binds_at_once, no_password_is_written, connections_are_closed_on_every_node,
                             a_snapshot_brings_users, a_restore_brings_users, the_host_ends_a_lock_out,
                             no_password_is_written])
-    run_cases(options, [a_crashed_node_is_closed_without_a_leader, requirepass_needs_no_feature_level])
+    run_cases(options, [a_crashed_node_is_closed_without_a_leader, requirepass_needs_no_feature_level,
+                        a_revoked_login_does_not_become_the_default_user, a_new_node_inherits_no_users,
+                        outdated_users_command_no_leader])
 
 
 if __name__ == "__main__":

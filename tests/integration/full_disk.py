@@ -13,6 +13,7 @@ from kiwi import resp
 from kiwi.check import Unavailable, eventually, expect, expect_equal, run, run_cases
 from kiwi.client import ConnectionLost, TimedOut, attempt
 from kiwi.cluster import Cluster
+from kiwi.users import fails, log_in, ok, plain
 
 VALUE = 20000
 
@@ -184,6 +185,32 @@ def full_without_a_reserve(_):
             expect_all(node, acknowledged)
 
 
+def users_bind_while_the_data_is_closed(_):
+    """And afterwards, when they follow the reopened data."""
+    def expect_bound(node, password):
+        with plain(node) as stranger, log_in(node, "app", password) as app:
+            fails(stranger, "NOAUTH", "INFO")
+            fails(app, "NOPERM", "INFO")
+
+    with Cluster(1, start=False, extra=("--disk-reserve", "0")) as cluster:
+        node = cluster.nodes[0]
+        with small_disk(cluster.folder, "disk", "24m") as disk:
+            node.dir = os.path.join(disk, "data")
+            cluster.start()
+            with plain(node) as admin:
+                ok(admin, "ACL", "SETUSER", "app", "on", ">old", "+ping")
+                ok(admin, "CONFIG", "SET", "requirepass", "secret")
+            node.password = "secret"
+            write_until(node, lambda outcome: True)
+            eventually(20.0, "it is out of service", lambda: info(node)["raft_out_of_service"] == "1")
+            expect_bound(node, "old")
+            resize(disk, "200m")
+            eventually(60.0, "it serves again", lambda: writes_again(node))
+            expect_bound(node, "old")
+            expect_equal(node.call("ACL", "SETUSER", "app", ">new"), "OK", "SETUSER")
+            expect_bound(node, "new")
+
+
 def full_in_a_moment(_):
     """Somebody else fills the disk at once, again and again, while clients write."""
     with Cluster(1, start=False, extra=("--disk-reserve", "0")) as cluster:
@@ -268,7 +295,8 @@ def no_room_anywhere(_):
 
 def main(options):
     run_cases(options, [reserve_of_a_single_node, spare_segments_make_room, spare_segments_do_not_keep_a_node_closed,
-                        full_without_a_reserve, full_in_a_moment, leader_hands_over, no_room_anywhere])
+                        full_without_a_reserve, users_bind_while_the_data_is_closed, full_in_a_moment,
+                        leader_hands_over, no_room_anywhere])
 
 
 if __name__ == "__main__":

@@ -129,6 +129,7 @@ TEST_F(AclLogin, OnlyThePasswordThatWasUsedCounts) {
   EXPECT_FALSE(machine_accepts());
   node_catches_up();
   EXPECT_EQ(shown, "default");
+  EXPECT_EQ(login.user(), nullptr);
 }
 
 TEST_F(AclLogin, ANamesakeIsAnotherUser) {

@@ -192,6 +192,20 @@ TEST_F(ClientAtABusyNode, WhatWaitedTooLongIsRefusedAndNotDone) {
   EXPECT_FALSE(connection.full());
 }
 
+TEST_F(ClientAtABusyNode, ADeniedCommandAbortsItsTransactionInARefusedTurn) {
+  Users users;
+  auto user = users.default_user();
+  user.selectors.front().commands.push_back({.allows = false, .name = "del"});
+  users.put(user);
+  shared->options.environment->acl->set_users(std::make_shared<const Users>(users));
+  connection.received("MULTI\r\nSET a 1\r\nDEL a\r\n");
+  turn_at(101);
+  answer_all(0);
+  connection.received("EXEC\r\n");
+  EXPECT_NE(transport.written.find("-NOPERM"), std::string::npos) << transport.written;
+  EXPECT_NE(transport.written.find("-EXECABORT"), std::string::npos) << transport.written;
+}
+
 TEST_F(ClientAtABusyNode, WhoGoesLeavesNeitherWeightNorAPlaceInTheQueue) {
   admission.release(1);
   {
