@@ -7,6 +7,7 @@
 //
 // A store keeps opaque strings: one state, and entries under consecutive indexes. Kiwi encodes the vote, the
 // identity, the membership and the entries into them, checksums them, and verifies them when it reads.
+// It masks the entries, so that no client can choose their bytes and imitate a record of the store.
 //
 // The contract, which <kiwi/testing/conformance.hpp> tests:
 //
@@ -16,8 +17,8 @@
 //    and report success the next time. After an error Kiwi only destroys the store.
 // 4. What a store finds when it opens is durable before it is open. A batch whose sync failed may still be in
 //    the page cache, and syncing its file again does not write it: copy it to a new file.
-// 5. Only the newest batch can be torn by a crash, and is then dropped. Damage to an older one is
-//    Status::Corruption, never a reason to fall back to an earlier state.
+// 5. Only the newest batch can be torn by a crash, and is then dropped. Damage to an older one, or a lost
+//    file, is Status::Corruption, never a reason to fall back to an earlier state.
 //
 // Calls come one at a time, not all from the same thread, and may block. An exception counts as an I/O error.
 // Report a full disk as Status::NoSpace.
@@ -45,9 +46,9 @@ struct LogBatch {
   std::uint64_t purge_to = 0;
   /// The index of entries[0]. It follows the last entry that remains, if one does.
   std::uint64_t first_index = 0;
-  /// None is empty. One may be as large as the largest proposal.
+  /// None is empty. One may be as large as the largest proposal, and a header.
   std::vector<std::string> entries;
-  /// Replaces the state. A few hundred bytes, never empty.
+  /// Replaces the state. Never empty. It grows with the cluster, from a few hundred bytes to many KiB.
   std::string state;
 };
 
