@@ -27,6 +27,7 @@ kiwi_library(actors
     raft_core/raft_levels.cpp
     raft_core/raft_links.cpp
     raft_core/raft_observer.cpp
+    raft_core/raft_progress.cpp
     raft_core/raft_room.cpp
     raft_core/raft_status.cpp
     clients/redis_server.cpp

@@ -257,7 +257,9 @@ struct DigestMarker {
 struct StatusRequest {
   static constexpr const char* name = "StatusRequest";
   bool with_stats = false;  // also ask storage for its figures (INFO)
-  auto fields() { return std::tie(with_stats); }
+  /// Also NodeStatus::progress and the elections. A follower then asks its leader, for the next such request.
+  bool with_progress = false;
+  auto fields() { return std::tie(with_stats, with_progress); }
 };
 using StatusPtr = std::shared_ptr<const NodeStatus>;
 

@@ -10,6 +10,7 @@
 #include "messages/entry.hpp"
 #include "messages/ids.hpp"
 #include "messages/membership.hpp"
+#include "messages/progress_report.hpp"
 #include "messages/snapshot_meta.hpp"
 #include "messages/trace_context.hpp"
 
@@ -214,10 +215,11 @@ struct AdminResponse {
 };
 
 /// The order is the wire's message number: append at the end only.
-using PeerMessage = std::variant<VoteRequest, VoteResponse, AppendRequest, AppendResponse, HeartbeatRequest,
-                                 HeartbeatResponse, InstallSnapshotRequest, InstallSnapshotResponse,
-                                 TimeoutNowRequest, SnapshotFetch, SnapshotPart, ForwardRequest,
-                                 ReadIndexResponse, ForwardRejection, AdminRequest, AdminResponse>;
+using PeerMessage =
+    std::variant<VoteRequest, VoteResponse, AppendRequest, AppendResponse, HeartbeatRequest,
+                 HeartbeatResponse, InstallSnapshotRequest, InstallSnapshotResponse, TimeoutNowRequest,
+                 SnapshotFetch, SnapshotPart, ForwardRequest, ReadIndexResponse, ForwardRejection,
+                 AdminRequest, AdminResponse, ProgressRequest, ProgressReport>;
 
 /// First message of each connection, both ways. `reason` is empty unless the answer is a refusal.
 struct Hello {

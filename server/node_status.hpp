@@ -5,11 +5,13 @@
 // connection that asks (clients, process).
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "messages/ids.hpp"
 #include "messages/membership.hpp"
+#include "messages/progress_report.hpp"
 #include "messages/snapshot_meta.hpp"
 #include "messages/stage_times.hpp"
 #include "raft/core.hpp"
@@ -60,6 +62,13 @@ struct SnapshotFigures {
                     reused_bytes, received_snapshots, receiving);
   }
 };
+
+struct Election {
+  Term term;
+  NodeId leader;
+  std::uint64_t unix_ms = 0;  // when this node learned of it
+};
+
 struct NodeStatus {
   // identity
   NodeId id;
@@ -107,6 +116,11 @@ struct NodeStatus {
   StateStats state;
   SnapshotFigures snapshots;
   std::shared_ptr<const StageTimes> stages;  // null: nothing is measured
+  // monitoring (when asked for)
+  std::optional<ProgressReport> progress = {};  // at a follower: the leader's last, if it is recent
+  std::vector<Election> elections = {};         // the last few, oldest first
+  std::uint64_t leaders_seen = 0;               // terms whose leader this node has known
+  bool builds_snapshot = false;
 };
 
 }  // namespace kiwi

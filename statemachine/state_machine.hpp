@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "messages/entry.hpp"
+#include "messages/rocksdb_stats.hpp"
 #include "messages/scrub_figures.hpp"
 #include "messages/snapshot_meta.hpp"
 #include "messages/storage_calls.hpp"
@@ -64,10 +65,11 @@ struct StateStats {
   ScrubFigures scrub;
   std::vector<DatabaseStats> databases = {};  // by number; empty: all keys are in database 0
   std::string keyspace_events = {};           // as CONFIG GET notify-keyspace-events shows it
+  RocksDbStats rocksdb = {};
   auto fields() {
     return std::tie(keys, keys_with_expiry, expired_keys, entries_applied, batches_applied, queries,
                     disk_bytes, memory_bytes, durable_applied, keyspace_hits, keyspace_misses, scrub,
-                    databases, keyspace_events);
+                    databases, keyspace_events, rocksdb);
   }
 };
 

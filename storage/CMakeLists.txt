@@ -14,6 +14,7 @@ kiwi_library(storage
     snapshot/in_place.cpp
     db/info_log.cpp
     db/kept_table.cpp
+    db/job_counter.cpp
     db/job_pace.cpp
     fs/log_files.cpp
     log/log_format.cpp

@@ -331,7 +331,8 @@ void NodeState::stand_by(const StorageError& why) {
     ++plan.replica.data_damaged;
   ++life;
   attempts = 0;
-  standby = spawn_standby(self->system(), plan.replica.place, {identity, to_string(why)});
+  standby = spawn_standby(self->system(), plan.replica.place,
+                          {identity, to_string(why), plan.replica.data_damaged});
   replica = caf::actor_cast<ReplicaActor>(standby);
   adopt(caf::actor_cast<caf::actor>(standby), "standby");
   if (plan.on_replica)

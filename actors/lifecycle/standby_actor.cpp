@@ -33,6 +33,7 @@ struct StandbyState {
     s->has_cluster = static_cast<bool>(facts.identity.cluster);
     s->membership = facts.identity.initial_membership;
     s->out_of_service = facts.reason;
+    s->data_damaged = facts.data_damaged;
     s->reopen_attempts = attempts;
     return s;
   }

@@ -16,6 +16,7 @@ namespace kiwi {
 struct StandbyFacts {
   storage::Identity identity;
   std::string reason;  // why the data is closed
+  std::uint64_t data_damaged = 0;
 };
 
 /// Said by the node after each attempt to open the data that failed.

@@ -340,6 +340,7 @@ void RaftState::role_changed() {
   last_role = core->role();
   last_term = core->term();
   last_leader = core->leader();
+  note_election();
   follow_membership();
   announce_leader();
   report_leader();

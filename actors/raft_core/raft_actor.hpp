@@ -15,6 +15,7 @@
 //   raft_observer.cpp what subscribers are told
 //   raft_room.cpp     how full the disk is
 //   raft_status.cpp   what INFO and CLUSTER are made from
+//   raft_progress.cpp the members' progress and the elections, for the console
 
 #include <deque>
 #include <functional>
@@ -349,6 +350,12 @@ struct RaftState {
   caf::result<StatusPtr> status(const StatusRequest& m);
   NodeStatus status_without_figures() const;
 
+  // --- raft_progress.cpp
+  std::optional<ProgressReport> members_progress();
+  /// True: it was about that.
+  bool take_progress(NodeId from, PeerMessage& message);
+  void note_election();
+
   Self self;
   ReplicaOptions options;
   std::unique_ptr<raft::Core> core;
@@ -424,6 +431,11 @@ struct RaftState {
   std::uint64_t ticks_with_leader = 0;
 
   Observe observer;
+
+  ProgressReport leaders_report;
+  std::uint64_t report_tick = 0;  // when it came
+  std::vector<Election> elections;
+  std::uint64_t leaders_seen = 0;
 
   std::vector<Outbox> outbox;
   caf::actor_id follow_up_port = 0;                          // 0: none so far

@@ -14,7 +14,8 @@ void RaftState::from_peer(FromPeer& m) {
   read_clocks();
   heard_from(m.from);
   for (auto& message : m.messages)
-    if (!take_snapshot_traffic(m.from, message) && !take_forwarding(m.from, message))
+    if (!take_snapshot_traffic(m.from, message) && !take_forwarding(m.from, message) &&
+        !take_progress(m.from, message))
       core->step(m.from, std::move(message));
   drive_or_schedule();
 }

@@ -50,6 +50,13 @@ NodeStatus RaftState::status_without_figures() const {
 
 caf::result<StatusPtr> RaftState::status(const StatusRequest& m) {
   auto status = std::make_shared<NodeStatus>(status_without_figures());
+  if (m.with_progress) {
+    status->progress = members_progress();
+    status->elections = elections;
+    status->leaders_seen = leaders_seen;
+    status->builds_snapshot = builds_out > 0;
+    status->stages = options.stages;
+  }
   if (!m.with_stats)
     return StatusPtr{status};
   status->with_stats = true;

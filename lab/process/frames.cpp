@@ -11,10 +11,11 @@ namespace kiwi::lab {
 namespace {
 
 /// By the type of a frame; votes and pre-votes share theirs.
-constexpr std::array<std::string_view, 17> kKinds = {
+constexpr std::array<std::string_view, 19> kKinds = {
     "hello",           "vote",       "vote-reply",        "append",      "append-reply",   "heartbeat",
     "heartbeat-reply", "snapshot",   "snapshot-reply",    "timeout-now", "snapshot-fetch", "snapshot-part",
-    "forward",         "read-index", "forward-rejection", "admin",       "admin-reply"};
+    "forward",         "read-index", "forward-rejection", "admin",       "admin-reply",    "progress",
+    "progress-reply"};
 static_assert(kKinds.size() == std::variant_size_v<PeerMessage> + 1);
 
 std::string_view kind_of(const FrameHeader& header, std::string_view frame) {

@@ -66,6 +66,8 @@ struct Describe {
   void operator()(const ForwardRejection& m) { f["entries"] = std::to_string(m.last - m.first + 1); }
   void operator()(const AdminRequest&) {}
   void operator()(const AdminResponse& m) { f["index"] = to_string(m.index); }
+  void operator()(const ProgressRequest& m) { f["term"] = to_string(m.term); }
+  void operator()(const ProgressReport& m) { f["term"] = to_string(m.term); }
   void operator()(const TimeoutNowRequest& m) { f["term"] = to_string(m.term); }
 };
 

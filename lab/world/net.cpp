@@ -27,10 +27,10 @@ std::string_view kind_of(const PeerMessage& message) {
     return vote->pre_vote ? "pre-vote" : "vote";
   if (auto* vote = std::get_if<VoteResponse>(&message))
     return vote->pre_vote ? "pre-vote-reply" : "vote-reply";
-  static constexpr std::array<std::string_view, 16> kKinds = {
+  static constexpr std::array<std::string_view, 18> kKinds = {
       "vote",       "vote-reply",        "append",      "append-reply",   "heartbeat",     "heartbeat-reply",
       "snapshot",   "snapshot-reply",    "timeout-now", "snapshot-fetch", "snapshot-part", "forward",
-      "read-index", "forward-rejection", "admin",       "admin-reply"};
+      "read-index", "forward-rejection", "admin",       "admin-reply",    "progress",      "progress-reply"};
   static_assert(kKinds.size() == std::variant_size_v<PeerMessage>);
   return kKinds[message.index()];
 }

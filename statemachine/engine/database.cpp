@@ -236,7 +236,7 @@ Result<void> Database::reopen() {
   asked_sequence_ = 0;
   auto o = rocksdb_options(options_, cache_);
   o.env = env_.get();
-  o.listeners = {listener_, storage::no_auto_resume()};
+  o.listeners = {listener_, jobs_, storage::no_auto_resume()};
   if (!options_.simulated)
     storage::JobPace::set(o);
   rocksdb::DB* db = nullptr;
@@ -444,6 +444,8 @@ std::uint64_t Database::memory_bytes() const {
   db_->GetIntProperty(rocksdb::DB::Properties::kSizeAllMemTables, &bytes);
   return bytes + cache_->GetUsage();
 }
+
+RocksDbStats Database::stats() const { return jobs_->stats(*db_); }
 
 bool Database::empty() {
   auto all = iterate(nullptr, nullptr);

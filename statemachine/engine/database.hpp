@@ -16,10 +16,12 @@
 #include <utility>
 
 #include "messages/ids.hpp"
+#include "messages/rocksdb_stats.hpp"
 #include "messages/storage_error.hpp"
 #include "rocksdb/db.h"
 #include "rocksdb/options.h"
 #include "statemachine/engine/row_sink.hpp"
+#include "storage/db/job_counter.hpp"
 #include "storage/db/job_pace.hpp"
 #include "storage/db/table_scrub.hpp"
 
@@ -108,6 +110,7 @@ class Database {
   /// An estimate for the rows in [begin, end); 0 in a simulation. May read the disk.
   std::uint64_t disk_bytes(std::string_view begin, std::string_view end) const;
   std::uint64_t memory_bytes() const;
+  RocksDbStats stats() const;
   bool empty();
   const std::string& dir() const { return options_.dir; }
 
@@ -121,6 +124,7 @@ class Database {
   std::shared_ptr<rocksdb::Env> env_;  // outlives the database
   std::shared_ptr<DatabaseSlot> slot_ = std::make_shared<DatabaseSlot>();
   std::shared_ptr<Listener> listener_;
+  std::shared_ptr<storage::JobCounter> jobs_ = std::make_shared<storage::JobCounter>();
   std::shared_ptr<rocksdb::Cache> cache_;
   std::unique_ptr<rocksdb::DB> db_;
   std::optional<storage::TableScrub> scrub_;

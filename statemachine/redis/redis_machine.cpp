@@ -329,6 +329,7 @@ StateStats RedisMachine::stats() const {
   for (const auto& keyspace : std::span(impl_->state.databases).first(kDatabases))
     stats.databases.push_back({keyspace.keys, keyspace.keys_with_expiry});
   stats.scrub = impl_->database->scrub_figures();
+  stats.rocksdb = impl_->database->stats();
   return stats;
 }
 

@@ -91,6 +91,8 @@ std::vector<PeerMessage> sample_peer_messages() {
       ForwardRejection{Index(5), 11, 12, AnswerKind::no_space},
       AdminRequest{3, Bytes(std::string("request"))},
       AdminResponse{3, AnswerKind::done, "why", true, Index(9)},
+      ProgressRequest{Term(4)},
+      ProgressReport{Term(4), {{NodeId(1)}, {NodeId(2), 7, true, DiskRoom::low, 4096, 512}}, 1, 3},
       SnapshotFetch{"3-1000-0123456789abcdef", 1, 65536, 4096},
       SnapshotPart{"3-1000-0123456789abcdef", 1, 65536, false, 6, PartCoding::lz4, 99,
                    Bytes(std::string("data\0\xff", 6))}};
