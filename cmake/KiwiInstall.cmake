@@ -10,7 +10,7 @@ include(CMakePackageConfigHelpers)
 set(KIWI_PARTS messages raft storage statemachine server actors)
 set(KIWI_PART_TARGETS ${KIWI_PARTS})
 list(TRANSFORM KIWI_PART_TARGETS PREPEND kiwi_)
-install(TARGETS kiwi kiwi_embedding kiwi_embedding_base kiwi_otlp_exporter ${KIWI_PART_TARGETS} EXPORT kiwiTargets)
+install(TARGETS kiwi kiwi_embedding kiwi_embedding_base kiwi_http kiwi_otlp_exporter ${KIWI_PART_TARGETS} EXPORT kiwiTargets)
 if(KIWI_BUILD_PROGRAMS)
   install(TARGETS kiwi-node)
   install(TARGETS kiwi_conformance kiwi_simulator kiwi_storage_testing EXPORT kiwiTargets)
@@ -52,4 +52,6 @@ install(FILES
   ${CMAKE_CURRENT_LIST_DIR}/FindISAL.cmake
   ${CMAKE_CURRENT_LIST_DIR}/FindSLEEF.cmake
   ${CMAKE_CURRENT_LIST_DIR}/FindHttplib.cmake
+  ${CMAKE_CURRENT_LIST_DIR}/FindMicrohttpd.cmake
+  ${CMAKE_CURRENT_LIST_DIR}/FindPrometheusCore.cmake
   DESTINATION ${KIWI_PACKAGE_DIR})

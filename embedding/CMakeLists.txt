@@ -13,12 +13,13 @@ kiwi_library(embedding FAULT_VARIANT
     api_actor.cpp
     errors.cpp
     event_queues.cpp
+    http_port.cpp
     node.cpp
     os/process.cpp
     redis.cpp
     replica.cpp
     start_node.cpp
-  LINK kiwi::embedding_base kiwi::otlp_exporter kiwi::actors)
+  LINK kiwi::embedding_base kiwi::otlp_exporter kiwi::actors kiwi::http)
 target_compile_features(kiwi_embedding PUBLIC cxx_std_20)
 target_precompile_headers(kiwi_embedding_objects REUSE_FROM kiwi_actors_objects)
 set_source_files_properties(os/process.cpp PROPERTIES COMPILE_DEFINITIONS KIWI_VERSION="${PROJECT_VERSION}")

@@ -89,6 +89,10 @@ std::string check_options(const NodeOptions& o, OptionNames names) {
     return "bootstrap and initial_cluster exclude each other";
   if (const auto error = master_name_error(o.sentinel_master_name); !error.empty())
     return named("sentinel_master_name", "--sentinel-master-name") + " " + error;
+  if (const auto http = parse_host_port(o.http.address); !http && !o.http.address.empty())
+    return named("http.address", "--http-address") + ": " + http.error();
+  if (o.http.profiling && o.http.address.empty())
+    return named("http.profiling", "--http-profiling") + " needs " + named("http.address", "--http-address");
   if (auto error = bounds_error(o, names); !error.empty())
     return error;
   if (const auto error = instruments_error(o.instruments); !error.empty())

@@ -5,6 +5,7 @@
 
 #include "actors/net/node_tls.hpp"
 #include "embedding/check_options.hpp"
+#include "embedding/http_port.hpp"
 #include "embedding/start_node.hpp"
 
 namespace kiwi {
@@ -25,6 +26,7 @@ Node& Node::operator=(Node&& other) noexcept {
     api_ = std::move(other.api_);
     machine_limitations_ = std::move(other.machine_limitations_);
     tls_ = std::move(other.tls_);
+    http_ = std::move(other.http_);
     ended_ = std::move(other.ended_);
     stopping_ = std::move(other.stopping_);
   }
@@ -54,7 +56,9 @@ bool Node::wait_until_ready(std::chrono::milliseconds limit) const {
 caf::error Node::reload_certificates() const {
   if (!tls_)
     return caf::none;
-  const auto reloaded = tls_->reload();
+  auto reloaded = tls_->reload();
+  if (reloaded && http_)
+    reloaded = http_->reload_certificate();
   return reloaded ? caf::error() : invalid_option(reloaded.error());
 }
 

@@ -12,6 +12,7 @@
 #include "actors/net/node_tls.hpp"
 #include "actors/storage_errors.hpp"
 #include "embedding/api_actor.hpp"
+#include "embedding/http_port.hpp"
 #include "embedding/os/memory_limit.hpp"
 #include "embedding/os/random_number.hpp"
 #include "embedding/otlp_exporter.hpp"
@@ -274,11 +275,15 @@ caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions
   node.machine_limitations_ = plan.opened.machine_limitations;
   node.tls_ = *tls;
   auto exporter = connect_tracing(options.tracing, plan);
+  if (!options.http.address.empty())
+    node.http_ = std::make_shared<HttpPort>(system, options, plan);
   node.api_ = connect_api(system, plan);
   parts.owner = spawn_node(system, std::move(plan));
   node.owner_ = caf::actor_cast<caf::actor>(parts.owner);
   // In this order: who hears of the interface's end finds that the node does not run.
-  parts.owner->attach_functor([down, api = node.api_](const caf::error& reason) {
+  parts.owner->attach_functor([down, api = node.api_, http = node.http_](const caf::error& reason) {
+    if (http)
+      http->close();
     down->set_value(reason);
     caf::anon_send(caf::actor_cast<caf::actor>(api), caf::exit_msg{api.address(), reason});
   });
@@ -290,6 +295,9 @@ caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions
       .receive([&](const ReplicaActor& replica) { parts.replica = replica; }, [](const caf::error&) {});
   if (!parts.replica)
     return node.ended_.get();  // why it did not start; by now everything is closed again
+  if (node.http_)
+    if (auto listening = node.http_->open(parts.owner); !listening)
+      return caf::make_error(caf::sec::cannot_open_port, std::move(listening.error()));
   return parts;
 }
 

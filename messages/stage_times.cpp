@@ -44,6 +44,12 @@ std::uint64_t LatencyCounts::percentile(double percent) const {
   return 0;
 }
 
+std::uint64_t LatencyCounts::estimated_total_us() const {
+  std::uint64_t twice = 0;
+  for (std::size_t i = 1; i < kBuckets; ++i) twice += buckets[i] * (upper_end(i - 1) + 1 + upper_end(i));
+  return twice / 2;
+}
+
 void LatencyHistogram::record(std::uint64_t us) {
   counts_[LatencyCounts::bucket_of(us)].fetch_add(1, std::memory_order_relaxed);
   auto max = max_.load(std::memory_order_relaxed);

@@ -47,6 +47,8 @@ struct LatencyCounts {
   std::uint64_t count_up_to(std::uint64_t us) const;
   /// The upper end of its bucket; 0 without a value. `percent`: 0 to 100.
   std::uint64_t percentile(double percent) const;
+  /// Takes each value for the middle of its bucket.
+  std::uint64_t estimated_total_us() const;
 
   std::array<std::uint64_t, kBuckets> buckets{};
   std::uint64_t max = 0;
@@ -85,6 +87,7 @@ class StageTimes {
     const auto at = now();
     record(stage, at > since_us ? at - since_us : 0);
   }
+  LatencyCounts counts(Stage stage) const { return histograms_[static_cast<std::size_t>(stage)].counts(); }
   LatencyHistogram::Figures figures(Stage stage) const {
     return histograms_[static_cast<std::size_t>(stage)].figures();
   }

@@ -1,5 +1,5 @@
 kiwi_library(node_options SOURCES config_file.cpp flag_values.cpp help_format.cpp options.cpp password_flags.cpp settings.cpp
-  instrument_flags.cpp tls_flags.cpp
+  http_flags.cpp instrument_flags.cpp tls_flags.cpp
   LINK kiwi::embedding_base CLI11::CLI11)
 kiwi_library(node_log SOURCES node_log.cpp os/log_output.cpp os/standard_streams.cpp repeat_limit.cpp
   LINK kiwi::messages spdlog::spdlog)

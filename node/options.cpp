@@ -12,6 +12,7 @@
 #include "messages/assert.hpp"
 #include "node/flag_values.hpp"
 #include "node/help_format.hpp"
+#include "node/http_flags.hpp"
 #include "node/instrument_flags.hpp"
 #include "node/password_flags.hpp"
 #include "node/settings.hpp"
@@ -202,6 +203,7 @@ void define_node(CLI::App& app, NodeOptions& o) {
   define_raft(app, o);
   define_storage(app, o);
   define_log_retention(app, o);
+  define_http_flags(app, o.http);
   define_instruments(app, o.instruments);
   define_tracing(app, o.tracing);
 }

@@ -8,6 +8,7 @@
 
 #include <caf/all.hpp>
 #include <caf/io/all.hpp>
+#include <cerrno>
 #include <chrono>
 #include <csignal>
 #include <ctime>
@@ -134,6 +135,8 @@ caf::error wait_for_end(const Node& node, const ProgramOptions& o, NodeLog& node
   for (bool stopping = false;;) {
     constexpr timespec kLookAround{10, 0};
     const int signal = sigtimedwait(&signals, nullptr, &kLookAround);
+    if (signal < 0 && errno == EINTR)  // by a profile's SIGPROF
+      continue;
     if (signal < 0) {
       return_unused_memory(trim_pace);
       node_log.report_suppressed();

@@ -6,6 +6,7 @@
 #   scripts/bench.sh --quick    six cells: about 3 minutes
 #   scripts/bench.sh --types rates|large|queues   the data types (bench/data_types.py)
 #   scripts/bench.sh --tls      the share of throughput that Kiwi and Redis keep with TLS: under 2 minutes
+#   scripts/bench.sh --metrics  what a scrape every second costs (bench/metrics_cost.py): about a minute
 #   scripts/bench.sh --help     the other flags
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -20,5 +21,8 @@ if [ "${1:-}" = --types ]; then
 fi
 if [ "${1:-}" = --tls ]; then
   exec "$python" bench/tls_share.py "${@:2}"
+fi
+if [ "${1:-}" = --metrics ]; then
+  exec "$python" bench/metrics_cost.py "${@:2}"
 fi
 exec "$python" bench/grid/main.py "$@"

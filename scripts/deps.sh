@@ -4,7 +4,7 @@
 #
 #   scripts/deps.sh            install what is missing
 #   scripts/deps.sh --bench    those of scripts/bench.sh, too
-#   scripts/deps.sh --clients  the clients and job queues of the full test suite, too
+#   scripts/deps.sh --clients  the clients, job queues, Prometheus and Chromium of the full test suite, too
 #   scripts/deps.sh --list     print the package names
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -13,6 +13,7 @@ packages=(
   libcaf-dev librocksdb-dev libcereal-dev libspdlog-dev libfmt-dev
   libcli11-dev libexpected-dev libxxhash-dev liblz4-dev liblzf-dev libisal-dev libsleef-dev nlohmann-json3-dev
   liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libssl-dev libcpp-httplib-dev
+  libmicrohttpd-dev prometheus-cpp-dev google-perftools
   libgtest-dev libgmock-dev googletest libbenchmark-dev
   clang-format clang-tidy clang flake8 mypy shellcheck
   redis-server redis-tools openssl python3 python3-redis python3-celery
@@ -25,6 +26,7 @@ if [ "${1:-}" = --bench ]; then
 fi
 if [ "${1:-}" = --clients ]; then
   packages+=(python3-rq ruby-redis ruby-sidekiq php-cli php-redis)
+  packages+=(prometheus chromium chromium-driver python3-selenium)
   # The tests fetch their JavaScript packages. Debian's npm conflicts with a Node.js that brings its own.
   command -v npm >/dev/null || packages+=(nodejs npm)
   shift

@@ -8,8 +8,8 @@ usage() {
 usage: scripts/run.sh [--nodes N] [--port P] [--fresh] [--help]
 
   --nodes N   nodes to start, 1 to 9 (default 3)
-  --port P    Redis port of node 1; node i listens on P+i-1, and on P+i-1+10000 for the other nodes
-              (default 7001)
+  --port P    Redis port of node 1; node i listens on P+i-1, on P+i-1+1000 for HTTP and on
+              P+i-1+10000 for the other nodes (default 7001)
   --fresh     delete the data of an earlier run first
   --help      this text
 
@@ -49,6 +49,7 @@ fi
 
 redis_port() { say $((port + $1 - 1)); }
 raft_port() { say $((port + $1 - 1 + 10000)); }
+http_port() { say $((port + $1 - 1 + 1000)); }
 log_of() { say "$data/node-$1.log"; }
 
 for ((i = 1; i <= nodes; i++)); do
@@ -133,12 +134,21 @@ exit_code=0
 trap 'stop_all; exit "$exit_code"' INT TERM
 trap '[ "$stopping" = yes ] || stop_all' EXIT
 
+console=""
 step "starting $nodes node(s), data in $data"
 for ((i = 1; i <= nodes; i++)); do
+  # The cluster is of use without a console, so a taken HTTP port does not stop it.
+  http=(--http-address "127.0.0.1:$(http_port "$i")")
+  if port_taken "$(http_port "$i")"; then
+    say "node $i gets no console: port $(http_port "$i") is in use"
+    http=()
+  else
+    console="${console:-http://${http[1]}/}"
+  fi
   # In a session of its own, so that Ctrl-C reaches this script only; and never outliving it.
   setsid setpriv --pdeathsig TERM "$node_binary" --id "$i" --dir "$data/node-$i" \
     --address "127.0.0.1:$(redis_port "$i")@$(raft_port "$i")" --initial-cluster "$members" \
-    --follower-mode forward </dev/null >>"$(log_of "$i")" 2>&1 &
+    --follower-mode forward "${http[@]}" </dev/null >>"$(log_of "$i")" 2>&1 &
   pid_of[$i]=$!
   say "node $i: pid $!, redis port $(redis_port "$i"), raft port $(raft_port "$i"), log $(log_of "$i")"
 done
@@ -164,6 +174,7 @@ for command in "SET greeting hello-from-kiwi" "GET greeting"; do
 done
 say ""
 say "connect with:  redis-cli -p $port"
+[ -z "$console" ] || say "console:       $console"
 say "Ctrl-C stops the cluster; the data stays in $data"
 
 while true; do

@@ -1,4 +1,4 @@
-foreach(part messages raft storage statemachine server actors embedding node lab)
+foreach(part messages raft storage statemachine server actors http embedding node lab)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${part}/CMakeLists.txt)
     add_subdirectory(unit/${part})
   endif()

@@ -70,6 +70,7 @@ using NodeApi = caf::typed_actor<
     // Subscriptions (kiwi/events.hpp).
     caf::reacts_to<AddSubscriber>, caf::reacts_to<RemoveSubscriber>>;
 
+class HttpPort;
 class NodeTls;
 
 /// Owns a running node: its actors, ports and data directory. Must end before the actor_system.
@@ -120,6 +121,7 @@ class Node {
   NodeApi api_;
   std::vector<std::string> machine_limitations_;
   std::shared_ptr<NodeTls> tls_;
+  std::shared_ptr<HttpPort> http_;
   std::shared_future<caf::error> ended_;
   std::unique_ptr<std::atomic<bool>> stopping_ = std::make_unique<std::atomic<bool>>();
 };

@@ -13,6 +13,7 @@
 
 #include "kiwi/log_storage.hpp"
 #include "kiwi/types/feature_level.hpp"
+#include "kiwi/types/http_options.hpp"
 #include "kiwi/types/ids.hpp"
 #include "kiwi/types/instrument_settings.hpp"
 #include "kiwi/types/machine_factory.hpp"
@@ -139,6 +140,8 @@ struct NodeOptions {
 
   InstrumentSettings instruments;
   TracingSettings tracing;
+  /// The flags --http-*.
+  HttpOptions http;
 };
 
 }  // namespace kiwi

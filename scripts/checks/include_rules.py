@@ -17,6 +17,7 @@ PROJECT = {
     "statemachine": {"statemachine", "storage", "messages"},
     "server": {"server", "messages", "raft", "statemachine"},
     "actors": {"actors", "server", "messages", "raft", "storage", "statemachine"},
+    "http": {"http", "server", "messages"},
     # lab/ has rules per folder; its headers at the top belong to all of them.
     "lab/script": {"lab/script", "messages"},
     "lab/history": {"lab/history", "messages"},
@@ -42,6 +43,7 @@ LIBRARIES = {
     "statemachine": {"tl/", "rocksdb/", "posix"},
     "server": {"tl/"},
     "actors": {"tl/", "caf/", "spdlog/", "posix"},
+    "http": {"tl/", "nlohmann/", "prometheus/", "posix"},
     "lab/script": {"tl/"},
     "lab/history": {"tl/", "nlohmann/"},
     "lab/resp": {"tl/"},

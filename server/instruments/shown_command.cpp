@@ -67,6 +67,8 @@ std::vector<std::string> shown_arguments(const RedisCommand& command, std::size_
   return shown;
 }
 
+}  // namespace
+
 void append_quoted(std::string& line, std::string_view text) {
   constexpr std::string_view kEscaped = "\\\"\n\r\t\a\b";
   constexpr std::string_view kEscapes = "\\\"nrtab";
@@ -83,8 +85,6 @@ void append_quoted(std::string& line, std::string_view text) {
   }
   line += '"';
 }
-
-}  // namespace
 
 std::vector<std::string> abbreviated(const RedisCommand& command) {
   return shown_arguments(command, 32, 128);

@@ -17,6 +17,8 @@ namespace kiwi {
 std::vector<std::string> abbreviated(const RedisCommand& command);
 /// For MONITOR: whole up to 1 MiB, else abbreviated.
 std::vector<std::string> monitored_arguments(const RedisCommand& command);
+/// A blank, and `text` in double quotes with redis-cli's escapes.
+void append_quoted(std::string& line, std::string_view text);
 /// `1700000000.000001 [0 127.0.0.1:50000] "set" "k" "\x00"`: one line of ASCII.
 std::string monitor_line(std::uint64_t unix_time_us, std::uint8_t database, std::string_view client,
                          std::span<const std::string> arguments);

@@ -9,7 +9,7 @@ import random
 import shutil
 import subprocess
 
-from kiwi import resp
+from kiwi import resp, web
 from kiwi.check import Unavailable, eventually, expect, expect_equal, run, run_cases
 from kiwi.client import ConnectionLost, TimedOut, attempt
 from kiwi.cluster import Cluster
@@ -160,7 +160,7 @@ def full_without_a_reserve(_):
     """The disk is full all the same: the node closes its data, refuses everything, says why, and opens it again in the
     same process when there is room."""
     with Cluster(1, start=False, extra=("--disk-reserve", "0")) as cluster:
-        node = cluster.nodes[0]
+        node = web.add_http_port(cluster.nodes[0])
         with small_disk(cluster.folder, "disk", "24m") as disk:
             node.dir = os.path.join(disk, "data")
             cluster.start()
@@ -174,8 +174,12 @@ def full_without_a_reserve(_):
             expect(isinstance(refused, resp.Error) and str(refused).startswith("CLUSTERDOWN "), f"SET: {refused!r}")
             refused = node.call("GET", "f0")
             expect(isinstance(refused, resp.Error) and str(refused).startswith("CLUSTERDOWN "), f"GET: {refused!r}")
+            web.wait_state(node, "out_of_service")
+            web.wait_metrics(node, {'kiwi_node_state{state="out_of_service"}': 1, "kiwi_raft_term": None})
+            expect_equal(web.probe(node, "/healthz")[0], 200, "/healthz")
             resize(disk, "200m")
             eventually(60.0, "it serves again", lambda: writes_again(node))
+            web.wait_state(node, "ready")
             expect_all(node, acknowledged)
             expect_equal(node.process.popen.pid, process, "the process")
             expect_equal(info(node)["raft_out_of_service"], "0", "INFO")

@@ -6,7 +6,9 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import types
 
+from kiwi import web
 from kiwi.check import eventually, expect, expect_equal, run
 from kiwi.client import Connection
 from kiwi.cluster import kiwi_node
@@ -55,7 +57,7 @@ def redis_cli(port, *arguments):
 
 def main(_):
     folder = tempfile.mkdtemp(prefix="kiwi-test-", dir=os.environ.get("KIWI_TEST_DIR") or None)
-    port = free_ports([each + raft for raft in (0, 10000) for each in range(3)])
+    port = free_ports([each + offset for offset in (0, 1000, 10000) for each in range(3)])
     scripts = []
 
     def start(*arguments):
@@ -65,7 +67,9 @@ def main(_):
         first = start("--nodes", "3")
         first.wait_ready()
         expect("hello-from-kiwi" in first.output() and f"redis-cli -p {port}" in first.output(), first.output())
+        expect(f"console:       http://127.0.0.1:{port + 1000}/\n" in first.output(), first.output())
         for each in range(3):
+            web.wait_state(types.SimpleNamespace(id=each + 1, http_port=port + 1000 + each), "ready")
             expect_equal(redis_cli(port + each, "SET", "kept", "over the second run"), "OK", "SET at any node")
         taken = start("--nodes", "3")
         expect_equal(taken.process.wait(20), 1, "exit code of a second run.sh on the same port")

@@ -1,0 +1,15 @@
+#pragma once
+
+// The JSON that the console's scripts (http/console/) poll. It is private to them, and may change.
+
+#include <string>
+
+#include "http/sample.hpp"
+
+namespace kiwi::http {
+
+/// Holds no key, argument or client name.
+std::string status_json(const Sample& sample, const NodeFacts& facts);
+std::string slow_log_json(const PortStatistics& port);
+
+}  // namespace kiwi::http
