@@ -3,13 +3,12 @@
 // What a replicated state machine is, for Kiwi's own Redis machine and for those of applications that keep
 // their own files. One that fits into memory needs only kiwi/simple_machine.hpp.
 //
-//   at open               traits, applied_state, get_snapshot_builder; finish_install after a crash in an
-//   install running               apply, query before a purge        request_flush and durable_applied, or
-//   else flush a member lags         get_current_snapshot, then the builder's link_current_snapshot or
-//   build_snapshot this member lags      the builder's accepts, begin_receiving_snapshot, the builder's
-//   check_received,
-//                         install_snapshot, finish_install
-//   at a shutdown         flush
+// - At open: traits, applied_state, get_snapshot_builder; after a crash in an install, finish_install.
+// - Running: apply, query.
+// - Before a purge: request_flush and durable_applied, or else flush.
+// - Another member lags: get_current_snapshot, then the builder's link_current_snapshot or build_snapshot.
+// - This member lags: accepts, begin_receiving_snapshot, check_received, install_snapshot, finish_install.
+// - At a shutdown: flush.
 //
 // Calls come one after the other: at open on the thread that opens, later on that of the state machine actor,
 // but for what apply_at_once() says. None may throw.
@@ -99,8 +98,7 @@ class SnapshotBuilder {
   /// Of the state as of some moment between the call and its end, in a new folder below `parent`, which is on
   /// the same file system as the data; named by the snapshot's id. Everything in it is synced. It holds at
   /// least one file and no folders. Names of files consist of letters, digits, '.', '-' and '_', and do not
-  /// begin with
-  /// '.' or end in ".part", ".have" or ".tmp". Kiwi removes the folder.
+  /// begin with '.' or end in ".part", ".have" or ".tmp". Kiwi removes the folder.
   virtual Result<SnapshotManifest> build_snapshot(const std::string& parent) = 0;
   /// The same for the snapshot that StateMachine::get_current_snapshot() has named, or a later one. After an
   /// error build_snapshot() is called.
@@ -206,6 +204,7 @@ class StateMachine {
   /// applied_state() is that of `meta`. A crash must leave the old state or the new one: by a rename of the
   /// machine's own, or by begin_install and swap_data of storage/snapshot/snapshot_install.hpp. At the next
   /// open Kiwi sees which it is, and brings the log in line. After an error the node stops.
+  /// Beside the snapshot's files, `folder` holds Kiwi's MANIFEST-OF-SNAPSHOT, which the machine may ignore.
   virtual Result<void> install_snapshot(const SnapshotMeta& meta, const std::string& folder);
   /// The log follows the new state durably, so the old one can go; Kiwi removes `folder` next. After a crash
   /// it is called at the next open, perhaps for the second time. A machine that used begin_install calls

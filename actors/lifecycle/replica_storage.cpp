@@ -186,6 +186,8 @@ Result<OpenedReplica> open_replica(const OpenOptions& o) {
   if (!storage::LogStore::exists(log)) {
     // Before a log is made: the next start must not take that for the log that the snapshot was for.
     auto pending = storage::pending_install(o.env, o.dir);
+    if (pending && !*pending)
+      pending = storage::install_attempt(o.env, o.dir);
     if (!pending)
       return tl::unexpected(pending.error());
     if (*pending)

@@ -412,6 +412,7 @@ struct RaftState {
   std::uint64_t next_token = 1;
   std::unordered_map<std::uint64_t, ClientWrites> writers;  // never iterated
   bool tick_in_flight = false;
+  bool time_is_ahead = false;    // of a majority's clocks, at the last keep_time()
   std::uint32_t bulk_ticks = 1;  // for the next drain_expired()
   std::uint16_t logged_level = kBaseFeatureLevel;
   std::uint64_t trial_since_tick = 0;  // of options.address_on_trial

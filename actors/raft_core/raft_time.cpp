@@ -3,6 +3,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "actors/raft_core/raft_actor.hpp"
 #include "messages/fault_points.hpp"
@@ -23,8 +24,15 @@ void RaftState::keep_time() {
       propose_tick();
     return;
   }
-  if (!options.machine.steps_clock_back || !core->clock_step_due())
+  const bool was_ahead = std::exchange(time_is_ahead, core->clock_step_due());
+  if (!time_is_ahead)
     return;
+  if (!options.machine.steps_clock_back) {
+    if (!was_ahead)
+      options.log->warn("event=time_stands_still node={} until_ms={}", options.id.value,
+                        core->agreed_time_ms());
+    return;
+  }
   // Whatever a read may have seen expired must be removed before the step.
   if (applied_stamp_ms < core->agreed_time_ms())
     return propose_tick();

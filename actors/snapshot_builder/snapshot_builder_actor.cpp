@@ -92,9 +92,14 @@ caf::expected<SnapshotManifest> SnapshotBuilderState::link_or_build(const BuildS
   const auto before = now_ms();
   const auto parent = options.dir + "/built";
   auto manifest = files->make_folder(parent).and_then([&] {
-    if (current && current >= call.at_least)
-      if (auto linked = builder->link_current_snapshot(parent))
+    if (current && current >= call.at_least) {
+      auto linked = builder->link_current_snapshot(parent);
+      if (linked)
         return linked;
+      if (linked.error().kind != StorageKind::unsupported)
+        options.log->warn("event=snapshot_link_failed index={} error=\"{}\"", current.value,
+                          to_string(linked.error()));
+    }
     return builder->build_snapshot(parent);
   });
   if (!manifest) {

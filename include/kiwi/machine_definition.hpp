@@ -19,7 +19,8 @@ namespace kiwi {
 struct ApplyContext {
   /// Its position in the log: larger than that of every command before it.
   std::uint64_t index = 0;
-  /// The cluster's time when it was appended, in Unix milliseconds. It never decreases.
+  /// The cluster's time when it was appended, in Unix milliseconds. It never decreases: after a majority's
+  /// clocks were ahead, it stands still until they reach it again.
   std::uint64_t now_ms = 0;
 };
 

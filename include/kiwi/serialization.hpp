@@ -3,10 +3,12 @@
 // Values to bytes and back, in cereal's portable binary format. Give your types a serialize() template, and
 // include cereal's headers for the containers in them (<cereal/types/map.hpp> and so on).
 //
-// cereal's own reader allocates whatever a length claims. deserialize() is for bytes from anywhere: all
-// containers of a value together have at most as many elements as the value has bytes, and nesting is
-// limited. So it takes no containers of empty types. Nor does it take std::shared_ptr, whose ids cereal does
-// not check.
+// cereal's own reader allocates whatever a length claims. In deserialize() all containers of a value together
+// have at most as many elements as the value has bytes, and nesting is limited. So it takes no containers of
+// empty types. Nor does it take std::shared_ptr, whose ids cereal does not check.
+//
+// Each byte may still cost the memory of one element, even if the value is then refused: 32 bytes in a
+// std::vector<std::string>. Limit the size of bytes that come from somebody you do not trust.
 
 #include <bit>
 #include <cereal/archives/portable_binary.hpp>

@@ -21,6 +21,24 @@ struct MachineCore {
     return failure ? tl::unexpected(*failure) : state.save();
   }
 
+  /// Makes `saved` the file in `dir`, unless that is more recent. On any thread.
+  Result<void> store(const SavedState& saved) {
+    const std::lock_guard file_lock(file_mutex);
+    std::unique_lock lock(mutex);
+    if (failure)
+      return tl::unexpected(*failure);
+    // An install or a flush may have overtaken a background write.
+    if (saved.meta.last_log_id.index < stored.meta.last_log_id.index)
+      return {};
+    lock.unlock();
+    auto written = write_snapshot_file(env, dir, saved);
+    lock.lock();
+    if (!written)
+      return tl::unexpected(failure.emplace(written.error()));
+    stored = std::move(*written);
+    return {};
+  }
+
   const MachineDefinition definition;
   rocksdb::Env& env;
   const std::string dir;

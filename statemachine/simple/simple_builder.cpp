@@ -25,14 +25,20 @@ class SimpleBuilder final : public SnapshotBuilder {
     });
   }
 
-  /// Reads the file once, so that one which has decayed on this disk is not offered.
+  /// Reads the file once, so that one which has decayed on this disk is not offered. It is replaced at
+  /// once: the log is purged up to it, so the state in memory is this member's only copy.
   Result<SnapshotManifest> link_current_snapshot(const std::string& parent) override {
-    return publish(parent, [&](const std::string& folder) {
+    auto linked = publish(parent, [&](const std::string& folder) {
       return files_->link(core_->dir + "/" + kSnapshotFileName, folder + "/" + kSnapshotFileName)
           .and_then([&] { return files_->sync_folder(folder); })
           .and_then([&] { return read_snapshot_file(core_->env, folder); })
           .map([](const SnapshotFileContent& content) { return content.manifest; });
     });
+    if (linked || linked.error().kind != StorageKind::corruption)
+      return linked;
+    const auto replaced =
+        core_->save().and_then([&](const SavedState& saved) { return core_->store(saved); });
+    return tl::unexpected(replaced ? linked.error() : replaced.error());
   }
 
   Result<std::vector<SnapshotFile>> link_current_files(const std::string&) override { return {}; }

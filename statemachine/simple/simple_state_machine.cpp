@@ -14,24 +14,6 @@ namespace {
 
 constexpr std::size_t kKeptDigests = 16;
 
-/// Makes `saved` the file in the machine's folder, unless that is as recent already. On any thread.
-Result<void> store(MachineCore& core, const SavedState& saved) {
-  const std::lock_guard file_lock(core.file_mutex);
-  std::unique_lock lock(core.mutex);
-  if (core.failure)
-    return tl::unexpected(*core.failure);
-  // An install or a flush may have overtaken a background write.
-  if (saved.meta.last_log_id.index <= core.stored.meta.last_log_id.index)
-    return {};
-  lock.unlock();
-  auto written = write_snapshot_file(core.env, core.dir, saved);
-  lock.lock();
-  if (!written)
-    return tl::unexpected(core.failure.emplace(written.error()));
-  core.stored = std::move(*written);
-  return {};
-}
-
 class SimpleStateMachine final : public StateMachine {
  public:
   explicit SimpleStateMachine(std::shared_ptr<MachineCore> core) : core_(std::move(core)) {}
@@ -86,7 +68,7 @@ class SimpleStateMachine final : public StateMachine {
 
   Result<Index> flush() override {
     return save_if_changed()
-        .and_then([this](const Unwritten& saved) { return saved ? store(*core_, *saved) : Result<void>{}; })
+        .and_then([this](const Unwritten& saved) { return saved ? core_->store(*saved) : Result<void>{}; })
         .map([this] { return durable_applied(); });
   }
 
@@ -107,7 +89,7 @@ class SimpleStateMachine final : public StateMachine {
     // The machine's next call reports a failure.
     return [core = core_, saved = std::move(to_write_)]() mutable {
       if (const auto taken = std::move(saved))
-        static_cast<void>(store(*core, *taken));
+        static_cast<void>(core->store(*taken));
     };
   }
 
@@ -142,7 +124,7 @@ class SimpleStateMachine final : public StateMachine {
     auto loaded = ReplicatedState::load(core_->definition, *saved);
     if (!loaded)
       return tl::unexpected(loaded.error());
-    return store(*core_, *saved).map([&] {
+    return core_->store(*saved).map([&] {
       const std::lock_guard lock(core_->mutex);
       core_->state = std::move(*loaded);
     });

@@ -413,5 +413,13 @@ TEST_F(LostData, ADamagedIntentIsRefused) {
   EXPECT_NE(refused.find("INSTALL is damaged"), std::string::npos) << refused;
 }
 
+TEST_F(LostData, ALogLostDuringAMachinesOwnInstallIsNotMadeAnew) {
+  node.close();
+  ASSERT_TRUE(storage::record_install_attempt(&node.machine.env, kDir, peer().manifest.meta));
+  ASSERT_TRUE(node.machine.disk.rename("/node/log", "/elsewhere"));
+  const auto refused = node.open();
+  EXPECT_NE(refused.find("has lost its log while snapshot"), std::string::npos) << refused;
+}
+
 }  // namespace
 }  // namespace kiwi

@@ -47,7 +47,7 @@ class ListMachine : public StateMachine {
   Result<StateAnswer> query(const StateQuery& query) override {
     return StateAnswer{query.token, 0, Reply::bulk(list_)};
   }
-  Result<Index> flush() override { return applied_.index; }
+  Result<Index> flush() override { return Index(0); }
 
  private:
   LogId applied_;

@@ -1,5 +1,8 @@
 // The leader's own ticks: they carry the time into the log when somebody waits for it (rule 8).
 
+#include <spdlog/sinks/ringbuffer_sink.h>
+#include <spdlog/spdlog.h>
+
 #include "raft_world.hpp"
 
 namespace kiwi::test {
@@ -103,6 +106,20 @@ TEST_F(RaftTicks, NoTickWhileWritesCarryTheTime) {
   w.submit(1, {w.set("y")});  // in flight when the deadline comes
   w.ticks(5);
   EXPECT_EQ(ticks_written(), 0u);
+}
+
+TEST(RaftTicksAhead, AMachineThatTakesNoClockStepsIsWarnedOfOnce) {
+  const auto lines = std::make_shared<spdlog::sinks::ringbuffer_sink_mt>(100);
+  RaftSetup setup;
+  setup.raft.activates = true;
+  setup.restored.last_stamp_ms = 2'000'000'000'000;
+  setup.logger = std::make_shared<spdlog::logger>("raft", lines);
+  RaftWorld w(setup);
+  w.lead();
+  w.ticks(40);
+  EXPECT_THAT(
+      lines->last_formatted(),
+      testing::Contains(testing::HasSubstr("time_stands_still node=1 until_ms=2000000000000")).Times(1));
 }
 
 TEST(RaftTicksOfThree, AFollowerProposesNone) {

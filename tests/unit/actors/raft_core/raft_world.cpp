@@ -23,6 +23,8 @@ RaftWorld::RaftWorld(RaftSetup setup) {
   options.request_timeout_ms = setup.request_timeout_ms;
   options.unix_clock_ms = [this] { return world.now_ms(); };
   options.log = std::make_shared<spdlog::logger>("raft", std::make_shared<spdlog::sinks::null_sink_mt>());
+  if (setup.logger)
+    options.log = setup.logger;
   options.make_peer = [this](const Member& peer, const Hello& own, const ReplicaActor&) {
     auto& stub = world.stub();
     peers_[peer.id.value] = &stub;

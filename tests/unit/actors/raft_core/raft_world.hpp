@@ -25,9 +25,10 @@ struct RaftSetup {
   raft::Options raft;
   std::vector<PeerBinding> bindings;
   std::uint32_t request_timeout_ms = 5000;
-  raft::Restored restored;    // memberships are filled in
-  std::vector<Entry> log;     // what `restored` speaks of
-  bool with_builder = false;  // RaftWorld::builder stands for the snapshot builder
+  raft::Restored restored;                      // memberships are filled in
+  std::vector<Entry> log;                       // what `restored` speaks of
+  bool with_builder = false;                    // RaftWorld::builder stands for the snapshot builder
+  std::shared_ptr<spdlog::logger> logger = {};  // null: silent
 };
 
 inline constexpr std::uint64_t kTickMs = 50;

@@ -41,6 +41,17 @@ TEST_F(SnapshotBuildTest, OneThatIsNewEnoughIsNotBuiltAgain) {
   EXPECT_THAT(a.figures().built, SizeIs(2)) << "somebody may be fetching from the old one";
 }
 
+TEST_F(SnapshotBuildTest, OneThatTheMachineNamesButCannotLinkIsBuilt) {
+  auto& machine = world.actors.stub();
+  a.options.machine = machine.as<SnapshotHost>();
+  a.kill();
+  const auto built = a.build(100);
+  EXPECT_EQ(a.state->builds, 0) << "the machine is asked first";
+  machine.reply(machine.next<CurrentSnapshotRequest>(), Index(100));
+  world.actors.run();
+  EXPECT_EQ(built.reply(), manifest_of(*a.state));
+}
+
 TEST_F(SnapshotBuildTest, AStateThatIsNotThereYetIsAnErrorAndTheSnapshotStays) {
   auto early = a.build(101);
   auto e = error_of(early.error());

@@ -266,6 +266,15 @@ TEST_F(StateMachineActorTest, FailedBackgroundWorkEndsTheActorWithTheReason) {
   EXPECT_EQ(apply(2, 2).error(), caf::error(caf::sec::request_receiver_down));
 }
 
+TEST_F(StateMachineActorTest, WithoutSnapshotsOnlyALoneMemberFlushesForAPurge) {
+  apply(1, 4);
+  const auto with_peers = world.ask<StateFlushing>(actor, FlushState{{kEpoch, ++sequence}, true});
+  const auto alone = world.ask<StateFlushing>(actor, FlushState{{kEpoch, ++sequence}, false});
+  world.run();
+  EXPECT_EQ(with_peers.reply().durable, Index(0));
+  EXPECT_EQ(alone.reply().durable, Index(4));
+}
+
 TEST_F(StateMachineActorTest, AnOrderedStopFlushesThenCloses) {
   apply(1, 4);
   world.run();

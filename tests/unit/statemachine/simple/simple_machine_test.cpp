@@ -202,6 +202,15 @@ TEST_F(SimpleMachineTest, OffersItsFileUnlessThatHasDecayed) {
   EXPECT_EQ(host.builder()->build_snapshot(kBuilt)->meta.last_log_id.index, Index(2));
 }
 
+TEST_F(SimpleMachineTest, ReplacesAFileThatItFindsCorruptThoughNothingWasAppliedSince) {
+  ASSERT_TRUE(host.apply(append("a")) && host.machine->flush());
+  host.write(kData, host.read(kFile) + "x");
+  EXPECT_EQ(host.builder()->link_current_snapshot(kBuilt).error().kind, StorageKind::corruption);
+  const Host again(host.box.disk.after_power_failure());
+  ASSERT_TRUE(again.machine);
+  EXPECT_EQ(again.text(), "a");
+}
+
 TEST_F(SimpleMachineTest, DigestsAreOfTheMarkersState) {
   Host other;
   ASSERT_TRUE(host.apply(append("a")) && other.apply(append("b")));
