@@ -17,8 +17,8 @@
 //    and report success the next time. After an error Kiwi only destroys the store.
 // 4. What a store finds when it opens is durable before it is open. A batch whose sync failed may still be in
 //    the page cache, and syncing its file again does not write it: copy it to a new file.
-// 5. Only the newest batch can be torn by a crash, and is then dropped. Damage to an older one, or a lost
-//    file, is Status::Corruption, never a reason to fall back to an earlier state.
+// 5. Only the newest batch can be torn by a crash, and is then dropped. Damage to an older one is
+//    Status::Corruption, never a reason to fall back to an earlier state.
 //
 // Calls come one at a time, not all from the same thread, and may block. An exception counts as an I/O error.
 // Report a full disk as Status::NoSpace.

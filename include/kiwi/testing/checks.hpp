@@ -24,7 +24,7 @@ enum class FileAccess {
   direct,       // any other way: the checks that inject faults are left out
 };
 
-/// On a temporary directory: append, truncate, purge, vote, reopen.
+/// On a temporary directory: append, truncate, purge, vote, reopen, large.
 /// On a simulated disk: power_failure (at each step), failed_sync, failed_write, corruption.
 std::vector<ConformanceCheck> log_store_checks(const LogStorageFactory& store,
                                                FileAccess access = FileAccess::through_env);
