@@ -22,6 +22,18 @@ std::string address_error(const NodeAddress& address) {
   return *parsed == address ? "" : "the host goes without brackets";
 }
 
+/// Not for the flags: their addresses are parsed, and version 0.1.0 took any host and any number of members.
+std::string addresses_error(const NodeOptions& o) {
+  if (const auto error = o.address ? address_error(*o.address) : ""; !error.empty())
+    return "address: " + error;
+  if (o.initial_cluster.size() > kMaxMembers)
+    return "initial_cluster: a cluster has at most " + std::to_string(kMaxMembers) + " members";
+  for (const auto& member : o.initial_cluster)
+    if (const auto error = address_error(member.address); !error.empty())
+      return "initial_cluster: node " + to_string(member.id) + ": " + error;
+  return {};
+}
+
 std::string bounds_error(const NodeOptions& options, OptionNames names) {
   const NodeOptions defaults;  // one of them may stand for "choose for me"
   std::string error;
@@ -58,15 +70,11 @@ std::string master_name_error(const std::string& name) {
 }
 
 std::string member_list_error(const std::vector<Member>& members) {
-  if (members.size() > kMaxMembers)
-    return "a cluster has at most " + std::to_string(kMaxMembers) + " members";
   std::set<NodeId> ids;
   std::set<std::string> addresses;
   for (const auto& member : members) {
     if (!member.id)
       return "'0' is not a node id (1 or more)";
-    if (const auto error = address_error(member.address); !error.empty())
-      return "node " + to_string(member.id) + ": " + error;
     if (!ids.insert(member.id).second)
       return "node id " + to_string(member.id) + " stands twice";
     if (!addresses.insert(to_string(member.address)).second)
@@ -81,8 +89,8 @@ std::string check_options(const NodeOptions& o, OptionNames names) {
   };
   if (o.dir.empty() || o.dir.find('\0') != std::string::npos)
     return named("dir", "--dir") + " is no path";
-  if (const auto error = o.address ? address_error(*o.address) : ""; !error.empty())
-    return named("address", "--address") + ": " + error;
+  if (auto error = names == OptionNames::members ? addresses_error(o) : ""; !error.empty())
+    return error;
   if (const auto error = member_list_error(o.initial_cluster); !error.empty())
     return named("initial_cluster", "--initial-cluster") + ": " + error;
   if (o.bootstrap && !o.initial_cluster.empty())

@@ -60,6 +60,17 @@ TEST(Options, TheMemberListTakesBlanks) {
     EXPECT_FALSE(parse_cluster(text)) << text;
 }
 
+TEST(Options, HostsAndMemberListsOfVersion010AreTaken) {
+  for (const std::string host : {"a_b", "a.example.", "[fe80::1%eth0]", "[a:b]", "b\xc3\xbcro", "a b"}) {
+    const auto address = host + ":1@2";
+    const auto o = options_of({"--dir", "d", "--address", address, "--initial-cluster", "1=" + address});
+    EXPECT_EQ(o.initial_cluster.size(), 1u) << host;
+  }
+  std::string many = "1=h1:1@2";
+  for (int id = 2; id <= 65; ++id) many += "," + std::to_string(id) + "=h" + std::to_string(id) + ":1@2";
+  EXPECT_EQ(options_of({"--dir", "d", "--initial-cluster", many}).initial_cluster.size(), 65u);
+}
+
 TEST(Options, AServiceAddressFromKubernetesIsNoPort) {
   ::setenv("KIWI_HTTP_PORT", "tcp://127.0.0.1:80", 1);
   EXPECT_TRUE(read_settings({"http-port"}, "")->empty());
