@@ -33,7 +33,7 @@ Reply cluster_down(const NodeStatus& status) {
 }
 
 Reply slots(const NodeStatus& status) {
-  const auto* leader = leader_of(status);
+  const auto* leader = master_of(status);
   if (leader == nullptr)
     return cluster_down(status);
   std::vector<Reply> range{Reply::of(kFirstSlot), Reply::of(kLastSlot)};
@@ -75,7 +75,7 @@ Reply shard_node(const NodeStatus& status, const Member& member, const Member* l
 }
 
 Reply shards(const NodeStatus& status, bool tls) {
-  const auto* leader = leader_of(status);
+  const auto* leader = master_of(status);
   if (leader == nullptr)
     return cluster_down(status);
   std::vector<Reply> nodes;
@@ -106,7 +106,7 @@ std::string node_line(const NodeStatus& status, const Member& member, const Memb
 }
 
 Reply nodes(const NodeStatus& status) {
-  const auto* leader = leader_of(status);
+  const auto* leader = master_of(status);
   if (leader == nullptr && reachable_voters(status) >= majority_of_voters(status))
     return cluster_down(status);
   std::string lines;
@@ -118,7 +118,7 @@ Reply nodes(const NodeStatus& status) {
 }
 
 Reply info(const NodeStatus& status) {
-  const bool ok = leader_of(status) != nullptr;
+  const bool ok = master_of(status) != nullptr;
   std::string out;
   auto add = [&out](std::string_view name, const std::string& value) {
     out += name;
@@ -130,7 +130,7 @@ Reply info(const NodeStatus& status) {
   add("cluster_slots_ok", served);
   add("cluster_slots_pfail", "0");
   add("cluster_slots_fail", "0");
-  add("cluster_known_nodes", std::to_string(std::max<std::size_t>(1, status.membership.members.size())));
+  add("cluster_known_nodes", std::to_string(std::max<std::size_t>(1, members_of(status, nullptr).size())));
   add("cluster_size", ok ? "1" : "0");
   add("cluster_current_epoch", to_string(status.term));
   add("cluster_my_epoch", to_string(status.term));

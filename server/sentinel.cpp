@@ -50,12 +50,12 @@ std::string flags_of(const NodeStatus& status, const Member& member, const std::
 /// A learner may be far behind, so clients are not sent there to read.
 std::vector<Reply> replica_instances(const NodeStatus& status, const Member& leader) {
   std::vector<Reply> out;
-  for (const auto& member : status.membership.members)
-    if (member.id != leader.id && !status.membership.is_learner(member.id))
-      out.push_back(instance(status, member, member.address.host + ":" + port_of(member),
-                             flags_of(status, member, "slave"),
+  for (const auto* member : members_of(status, nullptr))
+    if (member->id != leader.id && !status.membership.is_learner(member->id))
+      out.push_back(instance(status, *member, member->address.host + ":" + port_of(*member),
+                             flags_of(status, *member, "slave"),
                              {{"role-reported", "slave"},
-                              {"master-link-status", reachable(status, member.id) ? "ok" : "err"},
+                              {"master-link-status", reachable(status, member->id) ? "ok" : "err"},
                               {"master-host", leader.address.host},
                               {"master-port", port_of(leader)}}));
   return out;
@@ -63,10 +63,10 @@ std::vector<Reply> replica_instances(const NodeStatus& status, const Member& lea
 
 std::vector<Reply> other_sentinels(const NodeStatus& status) {
   std::vector<Reply> out;
-  for (const auto& member : status.membership.members)
-    if (member.id != status.id)
-      out.push_back(instance(status, member, cluster_node_name(status.cluster, member.id),
-                             flags_of(status, member, "sentinel"), {}));
+  for (const auto* member : members_of(status, nullptr))
+    if (member->id != status.id)
+      out.push_back(instance(status, *member, cluster_node_name(status.cluster, member->id),
+                             flags_of(status, *member, "sentinel"), {}));
   return out;
 }
 
@@ -93,7 +93,7 @@ Reply offset(Index index) { return Reply::of(static_cast<std::int64_t>(index.val
 Reply sentinel_reply(std::string_view subcommand, const RedisCommand& command, const NodeStatus& status,
                      const ServerEnvironment& environment) {
   const auto& name = environment.master_name;
-  const auto* leader = leader_of(status);
+  const auto* leader = master_of(status);
   if (subcommand == "myid")
     return Reply::bulk(cluster_node_name(status.cluster, status.id));
   if (subcommand == "masters")
@@ -121,11 +121,11 @@ Reply role_reply(const NodeStatus& status, const ServerEnvironment& environment)
     std::vector<Reply> replicas;
     for (const auto& follower : status.followers)
       if (const auto* member = status.membership.find(follower.id);
-          member != nullptr && follower.recently_active)
+          member != nullptr && member->address.redis_port != 0 && follower.recently_active)
         replicas.push_back(strings({member->address.host, port_of(*member), to_string(follower.match)}));
     return Reply::array({word("master"), offset(status.last_log.index), Reply::array(std::move(replicas))});
   }
-  const auto* leader = leader_of(status);
+  const auto* leader = master_of(status);
   if (leader == nullptr)
     return Reply::array({word("slave"), word(""), Reply::of(0), word("connect"), Reply::of(-1)});
   return Reply::array({word("slave"), word(leader->address.host), Reply::of(leader->address.redis_port),

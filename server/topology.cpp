@@ -16,12 +16,19 @@ const Member* leader_of(const NodeStatus& status) {
   return outside ? &status.leader_outside : member;
 }
 
+const Member* master_of(const NodeStatus& status) {
+  const auto* leader = leader_of(status);
+  if (leader == nullptr || leader->address.redis_port != 0)
+    return leader;
+  return status.feature_level >= kFeatureLevel3 ? status.membership.find(status.id) : nullptr;
+}
+
 std::vector<const Member*> members_of(const NodeStatus& status, const Member* leader) {
   std::vector<const Member*> out;
   if (leader != nullptr)
     out.push_back(leader);
   for (const auto& member : status.membership.members)
-    if (&member != leader)
+    if (&member != leader && member.address.redis_port != 0)
       out.push_back(&member);
   return out;
 }
@@ -48,7 +55,8 @@ bool forwards_writes(const NodeStatus& status, const ServerEnvironment& environm
 }
 
 bool reports_master(const NodeStatus& status, const ServerEnvironment& environment) {
-  return status.role == raft::Role::leader ||
+  const auto* master = master_of(status);
+  return status.role == raft::Role::leader || (master != nullptr && master != leader_of(status)) ||
          (!environment.cluster_enabled && forwards_writes(status, environment));
 }
 

@@ -16,7 +16,11 @@ struct ServerEnvironment;
 /// Null: none is known. Points into `status`.
 const Member* leader_of(const NodeStatus& status);
 
-/// `leader` first unless it is null, then the others by id.
+/// Where clients are sent: to the leader, or, while that has no Redis port, to this node, which then
+/// forwards. Null: nowhere. Points into `status`.
+const Member* master_of(const NodeStatus& status);
+
+/// `leader` first unless it is null, then the others that have a Redis port, by id.
 std::vector<const Member*> members_of(const NodeStatus& status, const Member* leader);
 
 /// As far as this node can tell: the leader by what it hears, another node by its link.

@@ -347,7 +347,8 @@ void RaftState::role_changed() {
 }
 
 void RaftState::announce_leader() {
-  const auto leader = leader_address();
+  // As SENTINEL names it: see master_of().
+  const auto leader = leader_lacks_redis_port() && can_forward() ? options.address : leader_address();
   if (leader.redis_port == 0 || options.master_name.empty())
     return;
   if (const auto old = std::exchange(announced_leader, leader); old.redis_port != 0 && old != leader) {

@@ -72,7 +72,8 @@ struct NodeOptions {
 
   // --- The Redis port
 
-  /// Opens address->redis_port, unless that is 0 or the state machine is the application's own.
+  /// Opens address->redis_port, unless that is 0 or the state machine is the application's own. The other
+  /// members send clients and Join to any port but 0, open or not.
   bool serve_redis = true;
   FollowerMode follower_mode = FollowerMode::redirect;
   /// False: clients see a standalone Redis, not a Redis Cluster of one shard.

@@ -84,6 +84,7 @@ def main(_):
             # A leader without a Redis port cannot be named in MOVED, so a follower forwards.
             port = process if leader is silent else leader
             expect_equal(port.call("INCR", "n", timeout=40), count, f"at the port of node {port.id}")
+            expect_equal(port.call("CLUSTER", "SLOTS")[0][2][1], port.redis_port, f"the master under node {leader.id}")
             expect_equal(silent.ask("query", "GET", "n"), str(count), f"a read under node {leader.id}")
 
         running.enter_context(joiner.opened())

@@ -66,6 +66,21 @@ TEST(Cluster, ALeaderOutsideTheMembershipIsNamedAsLongAsItLeads) {
                                          node_on_wire(2) + node_on_wire(3));
 }
 
+TEST(Cluster, ANodeThatForwardsToALeaderWithoutARedisPortNamesItself) {
+  Server s;
+  s.status = follower_status();
+  s.status.membership.members[1].address.redis_port = 0;
+  s.status.feature_level = kFeatureLevel3;
+  EXPECT_EQ(s.says("CLUSTER SLOTS"), "*1\r\n*4\r\n:0\r\n:16383\r\n" + node_on_wire(1) + node_on_wire(3));
+  EXPECT_THAT(s.says("CLUSTER NODES"), Not(HasSubstr("10.0.0.2")));
+  EXPECT_EQ(s.says("SENTINEL get-master-addr-by-name " + s.environment->master_name),
+            "*2\r\n$8\r\n10.0.0.1\r\n$4\r\n7001\r\n");
+  EXPECT_THAT(s.says("SENTINEL replicas " + s.environment->master_name), Not(HasSubstr("10.0.0.2")));
+  EXPECT_THAT(s.says("ROLE"), HasSubstr("master"));
+  s.status.feature_level = kBaseFeatureLevel;  // nothing is forwarded
+  EXPECT_THAT(s.says("CLUSTER SLOTS"), HasSubstr("-CLUSTERDOWN"));
+}
+
 TEST(Cluster, ARemovedNodeSendsClientsOn) {
   Server s;
   s.status = follower_status();
