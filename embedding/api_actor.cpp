@@ -1,5 +1,6 @@
 #include "embedding/api_actor.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <map>
 #include <optional>
@@ -57,6 +58,9 @@ struct ApiState {
   /// Nothing if it was given up.
   template <class Response>
   void deliver(std::uint64_t token, Response response);
+  /// A replica also stops when its node only reopens the data.
+  caf::error without_replica() const;
+  void refuse(std::uint64_t token, caf::error error);
   template <class Request, class Then>
   void ask_replica(std::uint64_t token, Request request, Then then);
 
@@ -100,7 +104,7 @@ struct ApiState {
 template <class Response, class Send>
 caf::result<Response> ApiState::take_request(std::uint64_t bytes, bool may_take_effect, Send send) {
   if (!replica)
-    return to_caf_error(AnswerKind::stopping, {});
+    return without_replica();
   if (bytes > kMaxRequestBytes)
     return to_caf_error(AnswerKind::too_large, {});
   if (pending.size() >= kMostPendingRequests || pending_bytes + bytes > kMostPendingBytes)
@@ -120,10 +124,18 @@ void ApiState::deliver(std::uint64_t token, Response response) {
   }
 }
 
+caf::error ApiState::without_replica() const {
+  return to_caf_error(*options.stopping ? AnswerKind::stopping : AnswerKind::out_of_service, {});
+}
+
+void ApiState::refuse(std::uint64_t token, caf::error error) {
+  deliver(token, answer_kind_of(error) == AnswerKind::stopping ? without_replica() : std::move(error));
+}
+
 template <class Request, class Then>
 void ApiState::ask_replica(std::uint64_t token, Request request, Then then) {
   self->request(replica, caf::infinite, std::move(request))
-      .then(std::move(then), [this, token](caf::error& error) { deliver(token, std::move(error)); });
+      .then(std::move(then), [this, token](caf::error& error) { refuse(token, std::move(error)); });
 }
 
 caf::result<ClientResponse> ApiState::propose(Propose& m) {
@@ -162,7 +174,7 @@ void ApiState::answered(Answers& m) {
     if (answer.kind == AnswerKind::done)
       deliver(answer.slot, ClientResponse{answer.index, std::move(answer.reply)});
     else
-      deliver(answer.slot, to_caf_error(answer.kind, answer.leader));
+      refuse(answer.slot, to_caf_error(answer.kind, answer.leader));
   }
 }
 
@@ -187,11 +199,15 @@ caf::result<Accepted> ApiState::administer(caf::expected<AdminCall> call) {
 void ApiState::call_replica(const RepeatCall& m) {
   if (!pending.contains(m.token))
     return;
-  ask_replica(m.token, m.call, [this, m](const AdminAnswer& answer) {
-    if (worth_repeating(answer) && self->clock().now() < m.until)
-      self->delayed_send(self, kRepeatPause, m);
+  ask_replica(m.token, m.call, [this, m, asked = self->clock().now()](const AdminAnswer& answer) {
+    auto again = m;
+    // A transfer that was aborted has held up writes for longer than this, and so is not repeated.
+    if (m.call.what == AdminCall::What::transfer && answer.try_again)
+      again.until = std::min(m.until, asked + std::chrono::milliseconds(options.election_timeout_ms));
+    if (worth_repeating(answer) && self->clock().now() < again.until)
+      self->delayed_send(self, kRepeatPause, std::move(again));
     else if (auto error = error_of(answer))
-      deliver(m.token, std::move(error));
+      refuse(m.token, std::move(error));
     else
       deliver(m.token, Accepted{answer.index});
   });
@@ -282,8 +298,8 @@ void ApiState::replica_lost() {
   observing = {};
   pending_bytes = 0;
   for (auto& [token, request] : std::exchange(pending, {}))
-    request.promise.deliver(
-        to_caf_error(request.may_take_effect ? AnswerKind::unknown : AnswerKind::stopping, {}));
+    request.promise.deliver(request.may_take_effect ? to_caf_error(AnswerKind::unknown, {})
+                                                    : without_replica());
   queues.disconnect();
   send_events();
 }
@@ -297,10 +313,7 @@ ApiImpl::behavior_type api_behavior(ApiState::Self self, ApiOptions options) {
     s->busy.erase(m.source.id());
     s->remove_subscriber(m.source.id());
   });
-  self->set_exit_handler([s](const caf::exit_msg& m) {
-    s->replica_lost();
-    s->self->quit(m.reason);
-  });
+  self->set_exit_handler([](const caf::exit_msg&) {});
   return {
       // the application
       [s](Propose& m) { return s->propose(m); },
@@ -320,6 +333,11 @@ ApiImpl::behavior_type api_behavior(ApiState::Self self, ApiOptions options) {
       },
       // the node and its replica
       [s](const ReplicaStarted& m) { s->replica_started(m); },
+      [s](const NodeEnded& m) {
+        *s->options.stopping = true;
+        s->replica_lost();
+        s->self->quit(m.reason);
+      },
       [s](Answers& m) { s->answered(m); },
       [s](NodeEvents& m) { s->publish(m); },
       // itself

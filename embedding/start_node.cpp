@@ -233,11 +233,15 @@ std::shared_ptr<OtlpExporter> connect_tracing(const TracingSettings& settings, N
 }
 
 /// Makes the actor of the public interface, and has the node tell it of each replica.
-NodeApi connect_api(caf::actor_system& system, NodeStart& start) {
-  const auto api = spawn_api(system, start.replica.place,
-                             {.machine = start.opened.machine->traits(),
-                              .request_timeout_ms = start.replica.request_timeout_ms,
-                              .serves_peers = start.serve_peers});
+NodeApi connect_api(caf::actor_system& system, NodeStart& start,
+                    std::shared_ptr<std::atomic<bool>> stopping) {
+  const auto api =
+      spawn_api(system, start.replica.place,
+                {.machine = start.opened.machine->traits(),
+                 .request_timeout_ms = start.replica.request_timeout_ms,
+                 .election_timeout_ms = start.replica.raft.election_ticks_min * start.replica.tick_ms,
+                 .serves_peers = start.serve_peers,
+                 .stopping = std::move(stopping)});
   start.on_replica = [api](const ReplicaActor& replica, bool in_service) {
     caf::anon_send(api, ReplicaStarted{replica, in_service});
   };
@@ -277,7 +281,7 @@ caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions
   auto exporter = connect_tracing(options.tracing, plan);
   if (!options.http.address.empty())
     node.http_ = std::make_shared<HttpPort>(system, options, plan);
-  node.api_ = connect_api(system, plan);
+  node.api_ = connect_api(system, plan, node.stopping_);
   parts.owner = spawn_node(system, std::move(plan));
   node.owner_ = caf::actor_cast<caf::actor>(parts.owner);
   // In this order: who hears of the interface's end finds that the node does not run.
@@ -285,7 +289,7 @@ caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions
     if (http)
       http->close();
     down->set_value(reason);
-    caf::anon_send(caf::actor_cast<caf::actor>(api), caf::exit_msg{api.address(), reason});
+    caf::anon_send(caf::actor_cast<ApiActor>(api), NodeEnded{reason});
   });
   if (exporter != nullptr)
     parts.owner->attach_functor(

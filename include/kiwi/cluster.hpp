@@ -55,7 +55,8 @@ struct ChangeAddress {
 /// Ends a change whose new member has not caught up yet. It stays a learner.
 struct CancelChange {};
 
-/// Answered when `target` leads.
+/// Answered when `target` leads. Proposals wait during a transfer, so one that is aborted is not repeated:
+/// it is Rejected::try_again, as is one whose target stays unfit for an election timeout.
 struct TransferLeadership {
   NodeId target = {};  // 0: the voter that is furthest ahead
 };

@@ -87,7 +87,8 @@ class Node {
   ~Node() { stop(); }
 
   /// What to send requests to; it may be copied anywhere. It ends with the node, and with the same reason:
-  /// monitor it to hear of an end that nobody asked for.
+  /// monitor it to hear of an end that nobody asked for. It ignores exit messages, also those of a link;
+  /// never send it exit_reason::kill, which no actor can ignore.
   const NodeApi& actor() const { return api_; }
 
   /// Sends a request to actor() and waits for the answer: a caf::expected of the response, or a caf::error
@@ -123,7 +124,7 @@ class Node {
   std::shared_ptr<NodeTls> tls_;
   std::shared_ptr<HttpPort> http_;
   std::shared_future<caf::error> ended_;
-  std::unique_ptr<std::atomic<bool>> stopping_ = std::make_unique<std::atomic<bool>>();
+  std::shared_ptr<std::atomic<bool>> stopping_ = std::make_shared<std::atomic<bool>>();
 };
 
 template <class Request>

@@ -252,6 +252,26 @@ TEST_F(NodeApiTest, ProposalsOnAFollowerTakeEffectOnceAndInOrderWhileLeadersChan
   EXPECT_THAT(leaders, testing::IsSupersetOf({NodeId(first), NodeId(other)}));
 }
 
+TEST_F(NodeApiTest, ATransferThatFailsIsNotRepeatedUntilTheRequestTimesOut) {
+  open_three();
+  const auto leads = leader(), gone = leads % 3 + 1;
+  nodes_.erase(gone);
+  const auto timeout = std::chrono::steady_clock::now() + 60s;
+  const auto answer = node(leads).call(TransferLeadership{NodeId(gone)});
+  ASSERT_FALSE(answer);
+  EXPECT_EQ(answer.error(), Rejected::try_again);
+  EXPECT_TRUE(std::chrono::steady_clock::now() < timeout);
+}
+
+TEST_F(NodeApiTest, OnlyTheEndOfTheNodeEndsItsActor) {
+  const auto api = open_alone().actor();
+  self_->send_exit(api, caf::exit_reason::normal);  // as from a link
+  caf::anon_send_exit(api, caf::exit_reason::user_shutdown);
+  EXPECT_EQ(done(1, write({"INCR", "n"})).reply.integer, 1);
+  EXPECT_FALSE(node(1).stop());
+  self_->wait_for(api);
+}
+
 TEST_F(NodeApiTest, ASubscriberThatTakesNothingHoldsNothingUpAndHearsWhatItMissed) {
   open_alone();
   ASSERT_FALSE(node(1).call(AddSubscriber{.subscriber = me(), .entries = true, .max_queued_bytes = 10'000}));
@@ -281,6 +301,13 @@ TEST_F(NodeApiTest, TheHandleAndItsSubscriptionsOutlastAFullDisk) {
   done(1, Propose{Bytes::copy_of("before")});
   EchoMachine::disk_is_full = true;
   EXPECT_TRUE(outcome_unknown(node(1).call(Propose{Bytes::copy_of("full")}).error()));
+  // Without a pause, to meet the moments between two replicas.
+  for (const auto end = std::chrono::steady_clock::now() + 60s; std::chrono::steady_clock::now() < end;) {
+    const auto answer = node(1).call(Query{Bytes::copy_of("meanwhile")});
+    if (answer)
+      break;
+    ASSERT_STRNE(to_string(answer_kind_of(answer.error())), "stopping");
+  }
   ASSERT_TRUE(node(1).wait_until_ready(60s));
   const auto last = done(1, Propose{Bytes::copy_of("after")}).index;
   std::string heard;
