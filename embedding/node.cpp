@@ -1,5 +1,7 @@
 #include "kiwi/node.hpp"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <thread>
 
@@ -9,11 +11,33 @@
 #include "embedding/start_node.hpp"
 
 namespace kiwi {
+namespace {
+
+/// Clients get half of the descriptors that SST files leave. The rest is for peers, the log and the
+/// application.
+EnvironmentHook limit_clients(const NodeOptions& o) {
+  const auto log = o.serve_redis && !o.make_machine ? o.log : nullptr;
+  return
+      [log, sst_files = std::uint64_t{o.max_open_files}](ServerEnvironment& environment, ConfigFacts& facts) {
+        facts.fit_clients = [sst_files](std::uint64_t) {
+          return (std::max(open_files_limit(), sst_files + 2) - sst_files) / 2;
+        };
+        const auto wanted = facts.limits.max_clients;
+        facts.limits.max_clients = std::min(wanted, facts.fit_clients(wanted));
+        if (log && environment.redis_port != 0 && facts.limits.max_clients < wanted)
+          log->warn("event=max_clients_lowered wanted={} allowed={} open_files_limit={}", wanted,
+                    facts.limits.max_clients, open_files_limit());
+      };
+}
+
+}  // namespace
 
 caf::expected<Node> Node::open(caf::actor_system& system, NodeOptions options) {
   if (auto error = check_options(options, OptionNames::members); !error.empty())
     return invalid_option(std::move(error));
-  auto parts = NodeParts::start(system, std::move(options), {});
+  NodeHooks hooks;
+  hooks.environment = limit_clients(options);
+  auto parts = NodeParts::start(system, std::move(options), std::move(hooks));
   if (!parts)
     return std::move(parts.error());
   return std::move(parts->node);

@@ -60,6 +60,11 @@ std::uint64_t resident_bytes() {
   return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
 }
 
+std::uint64_t open_files_limit() {
+  rlimit limit{};
+  return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : RLIM_INFINITY;
+}
+
 std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& options,
                                                           const storage::Identity& identity,
                                                           const EnvironmentHook& hook,

@@ -25,6 +25,8 @@ std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& opt
 std::string real_path(const std::string& path);
 /// Of physical memory, by this process.
 std::uint64_t resident_bytes();
+/// The soft limit on open files.
+std::uint64_t open_files_limit();
 /// All but `allocated_bytes`. Asks the system each time it is called. Callable from any thread.
 std::function<ProcessFigures()> make_process_probe();
 

@@ -79,6 +79,7 @@ struct NodeOptions {
   /// False: clients see a standalone Redis, not a Redis Cluster of one shard.
   bool cluster_enabled = true;
   std::string sentinel_master_name = "mymaster";
+  /// Lowered, with a warning, to half of what max_open_files leaves of the process' limit on open files.
   std::uint32_t max_clients = 10'000;
   /// With this much unanswered, connections are served in rotation.
   std::uint64_t max_in_flight_bytes = 8u << 20;

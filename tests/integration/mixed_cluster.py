@@ -25,7 +25,8 @@ class Embedded(Node):
     @contextlib.contextmanager
     def opened(self, initial_cluster=()):
         program = os.path.join(os.path.dirname(kiwi_node()), "..", "tests", "integration", "host", "embedded_host")
-        command = [program, self.dir, *(word for node in (self, *initial_cluster) for word in triple(node))]
+        members = [word for node in (self, *initial_cluster) for word in triple(node)]
+        command = ["prlimit", "--nofile=1024:", program, self.dir, *members]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as self.application:
             try:
                 expect_equal(self.application.stdout.readline(), "open\n", f"node {self.id}")
@@ -57,7 +58,8 @@ def make_leader(asked, leader, witness):
 def a_redis_port_has_the_defaults_of_a_node(node):
     expect_equal(node.info("server")["tcp_port"], str(node.redis_port), "INFO server")
     expect(int(node.info("memory")["used_memory"]) > 0, "INFO memory")
-    expect_equal(node.call("CONFIG", "GET", "maxclients"), [b"maxclients", b"10000"], "CONFIG GET")
+    expect_equal(node.call("CONFIG", "GET", "maxclients"), [b"maxclients", b"384"], "half of 1024 less 256 files")
+    expect(isinstance(node.call("CONFIG", "SET", "maxclients", "385"), resp.Error), "more clients than fit")
     expect(isinstance(node.call("SHUTDOWN"), resp.Error), "a client may not end the application")
 
 
