@@ -37,7 +37,7 @@ Reply slots(const NodeStatus& status) {
   if (leader == nullptr)
     return cluster_down(status);
   std::vector<Reply> range{Reply::of(kFirstSlot), Reply::of(kLastSlot)};
-  for (const auto* member : members_of(status, leader)) {
+  for (const auto* member : redis_members_of(status, leader)) {
     // As in Redis, a replica that is down is left out; the leader never is. A learner has not caught up.
     if (member != leader && (!reachable(status, member->id) || status.membership.is_learner(member->id)))
       continue;
@@ -79,7 +79,7 @@ Reply shards(const NodeStatus& status, bool tls) {
   if (leader == nullptr)
     return cluster_down(status);
   std::vector<Reply> nodes;
-  for (const auto* member : members_of(status, leader))
+  for (const auto* member : redis_members_of(status, leader))
     nodes.push_back(shard_node(status, *member, leader, tls));
   return Reply::array({Reply::map({text("slots"), Reply::array({Reply::of(kFirstSlot), Reply::of(kLastSlot)}),
                                    text("nodes"), Reply::array(std::move(nodes))})});
@@ -110,7 +110,7 @@ Reply nodes(const NodeStatus& status) {
   if (leader == nullptr && reachable_voters(status) >= majority_of_voters(status))
     return cluster_down(status);
   std::string lines;
-  for (const auto* member : members_of(status, leader)) lines += node_line(status, *member, leader);
+  for (const auto* member : redis_members_of(status, leader)) lines += node_line(status, *member, leader);
   if (!status.membership.contains(status.id))
     lines += cluster_node_name(status.cluster, status.id) + " " + to_string(status.address) +
              " myself,noflags - 0 0 0 connected\n";
@@ -130,7 +130,8 @@ Reply info(const NodeStatus& status) {
   add("cluster_slots_ok", served);
   add("cluster_slots_pfail", "0");
   add("cluster_slots_fail", "0");
-  add("cluster_known_nodes", std::to_string(std::max<std::size_t>(1, members_of(status, nullptr).size())));
+  add("cluster_known_nodes",
+      std::to_string(std::max<std::size_t>(1, redis_members_of(status, nullptr).size())));
   add("cluster_size", ok ? "1" : "0");
   add("cluster_current_epoch", to_string(status.term));
   add("cluster_my_epoch", to_string(status.term));

@@ -50,7 +50,7 @@ std::string flags_of(const NodeStatus& status, const Member& member, const std::
 /// A learner may be far behind, so clients are not sent there to read.
 std::vector<Reply> replica_instances(const NodeStatus& status, const Member& leader) {
   std::vector<Reply> out;
-  for (const auto* member : members_of(status, nullptr))
+  for (const auto* member : redis_members_of(status, nullptr))
     if (member->id != leader.id && !status.membership.is_learner(member->id))
       out.push_back(instance(status, *member, member->address.host + ":" + port_of(*member),
                              flags_of(status, *member, "slave"),
@@ -63,7 +63,7 @@ std::vector<Reply> replica_instances(const NodeStatus& status, const Member& lea
 
 std::vector<Reply> other_sentinels(const NodeStatus& status) {
   std::vector<Reply> out;
-  for (const auto* member : members_of(status, nullptr))
+  for (const auto* member : redis_members_of(status, nullptr))
     if (member->id != status.id)
       out.push_back(instance(status, *member, cluster_node_name(status.cluster, member->id),
                              flags_of(status, *member, "sentinel"), {}));

@@ -28,8 +28,14 @@ std::vector<const Member*> members_of(const NodeStatus& status, const Member* le
   if (leader != nullptr)
     out.push_back(leader);
   for (const auto& member : status.membership.members)
-    if (&member != leader && member.address.redis_port != 0)
+    if (&member != leader)
       out.push_back(&member);
+  return out;
+}
+
+std::vector<const Member*> redis_members_of(const NodeStatus& status, const Member* leader) {
+  auto out = members_of(status, leader);
+  std::erase_if(out, [](const Member* member) { return member->address.redis_port == 0; });
   return out;
 }
 

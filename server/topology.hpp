@@ -20,8 +20,10 @@ const Member* leader_of(const NodeStatus& status);
 /// forwards. Null: nowhere. Points into `status`.
 const Member* master_of(const NodeStatus& status);
 
-/// `leader` first unless it is null, then the others that have a Redis port, by id.
+/// `leader` first unless it is null, then the others by id.
 std::vector<const Member*> members_of(const NodeStatus& status, const Member* leader);
+/// Those of them that have a Redis port.
+std::vector<const Member*> redis_members_of(const NodeStatus& status, const Member* leader);
 
 /// As far as this node can tell: the leader by what it hears, another node by its link.
 bool reachable(const NodeStatus& status, NodeId node);
