@@ -178,6 +178,9 @@ class OtlpExporter::Worker {
     if (socket_ >= 0)
       ::close(socket_);
     socket_ = duplicate;
+    // After a name lookup that has outlasted stop().
+    if (socket_ >= 0 && phase_ == Phase::interrupted)
+      ::shutdown(socket_, SHUT_RDWR);
   }
 
   Options options_;

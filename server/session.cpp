@@ -87,6 +87,7 @@ Step Session::handle(const RedisCommand& command, std::uint64_t now_ms) {
 }
 
 Step Session::admit(const CommandSpec& spec, const RedisCommand& command, std::uint64_t now_ms) {
+  handled_.disposition = Disposition::rejected;  // it may have been admitted before a read barrier
   login_.follow_users();
   if (!login_.unrestricted())
     if (auto refused = check_access(spec, command, false, now_ms))

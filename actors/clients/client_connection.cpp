@@ -52,10 +52,13 @@ void ClientConnection::leave() {
   shared_->group.leave(id());
   try {
     const auto watcher = session_.end();
+    if (blocked_ != nullptr && find_slot(blocked_->slot) != nullptr)
+      discount_blocked_time();
     if (const auto blocked = std::move(blocked_))
       shared_->group.waiters().remove(blocked->ticket, false);
     end_watcher(watcher);
     end_traces(kNoSlot);
+    finish_remaining_calls();
   } catch (const std::bad_alloc& cause) {
     log_failure(cause);  // the replicas drop a forgotten watcher when they need its space
   }
@@ -338,7 +341,8 @@ void ClientConnection::write_ready() {
     auto& s = slots_.front();
     if (now_us == 0)
       now_us = shared_->now_us();
-    finish_call(s, now_us);
+    if (!info().ended)
+      finish_call(s, first_slot_, now_us);
     auto before = out_.size();
     if (!s.silent)
       write_reply(s.reply, s.version, out_.back());

@@ -296,8 +296,10 @@ class ClientConnection {
   /// Right after Session::handle().
   void begin_call(Slot& slot);
   void keep_arguments(std::uint64_t slot, RedisCommand command);
-  /// The reply of the first slot is being written.
-  void finish_call(Slot& slot, std::uint64_t now_us);
+  /// Its reply is being written, or never will be.
+  void finish_call(Slot& slot, std::uint64_t number, std::uint64_t now_us);
+  /// The connection has ended. What is in flight may take effect, so it counts as run.
+  void finish_remaining_calls();
   void finish_queued_calls(const Slot& slot, const CallDetail& detail, std::uint64_t us);
   void count_script_calls(const ScriptCalls& calls);
   void count_error(std::string_view text, std::uint64_t times = 1);

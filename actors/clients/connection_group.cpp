@@ -12,6 +12,8 @@ namespace kiwi {
 namespace {
 // Of messages that wait to be matched against patterns.
 constexpr std::uint64_t kMaxUndeliveredBytes = 128u << 20;
+// Of lines that wait for the monitors. Making them holds up the thread that sends heartbeats.
+constexpr std::uint64_t kMaxMonitorBytes = 4u << 20;
 // A timeout can be longer than the clock can count.
 constexpr std::uint64_t kLongestTimerMs = 60'000;
 }  // namespace
@@ -88,6 +90,9 @@ void ConnectionGroup::start_what_is_due(std::uint64_t now_ms) {
 }
 
 void ConnectionGroup::feed_monitors() {
+  if (const auto skipped = std::exchange(skipped_lines_, 0); skipped != 0)
+    show(0, "kiwi", std::vector{"... (" + std::to_string(skipped) + " more commands)"});
+  monitor_bytes_ = 0;
   const auto lines = std::exchange(monitor_lines_, {});
   for (const auto client : std::set(monitors_))
     change(client, [&](ClientConnection& c) {
@@ -161,12 +166,21 @@ void ConnectionGroup::set_monitor(std::uint64_t client, bool is_one) {
     shared_.options.environment->instruments->monitored()->store(has_monitors(), std::memory_order_relaxed);
 }
 
+bool ConnectionGroup::skip_line() {
+  if (monitor_bytes_ < kMaxMonitorBytes)
+    return false;
+  ++skipped_lines_;
+  return true;
+}
+
 void ConnectionGroup::show(std::uint8_t database, std::string_view client,
                            std::span<const std::string> arguments) {
   const auto& instruments = *shared_.options.environment->instruments;
-  if (has_monitors())
-    monitor_lines_.push_back(
-        Reply::simple(monitor_line(instruments.unix_time_us(), database, client, arguments)));
+  if (!has_monitors())
+    return;
+  monitor_lines_.push_back(
+      Reply::simple(monitor_line(instruments.unix_time_us(), database, client, arguments)));
+  monitor_bytes_ += monitor_lines_.back().text.size();
 }
 
 void ConnectionGroup::set_subscriber(std::uint64_t client, bool is_one) {

@@ -51,6 +51,8 @@ class ConnectionGroup {
   void set_subscriber(std::uint64_t client, bool is_one);
   void set_monitor(std::uint64_t client, bool is_one);
   bool has_monitors() const { return !monitors_.empty(); }
+  /// Ask before show(). True: the monitors get enough at once already, and the command is only counted.
+  bool skip_line();
   /// The monitors get a line for this command before settle() ends.
   void show(std::uint8_t database, std::string_view client, std::span<const std::string> arguments);
   Waiters& waiters() { return waiters_; }
@@ -91,6 +93,8 @@ class ConnectionGroup {
   std::set<std::uint64_t> subscribers_;
   std::set<std::uint64_t> monitors_;
   std::vector<Reply> monitor_lines_;
+  std::uint64_t monitor_bytes_ = 0;  // of these lines
+  std::uint64_t skipped_lines_ = 0;  // behind them
   std::set<std::uint64_t> paused_;
   std::uint64_t seen_user_changes_ = 0;
   std::uint64_t pause_until_ms_ = 0;

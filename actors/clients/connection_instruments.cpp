@@ -6,6 +6,7 @@
 #include "actors/clients/client_connection.hpp"
 #include "messages/codec.hpp"
 #include "server/instruments/shown_command.hpp"
+#include "statemachine/commands/acl/permissions.hpp"
 #include "statemachine/commands/common/text.hpp"
 #include "statemachine/transaction/script_calls.hpp"
 
@@ -16,8 +17,11 @@ namespace {
 /// A larger command is not kept while it is in flight: it would keep its input buffer alive.
 constexpr std::uint64_t kMaxKeptWeight = 16 << 10;
 
-/// Permissions are checked again when a command is applied.
-bool is_denial(const Reply& reply) { return reply.is_error() && error_prefix(reply.text.view()) == "NOPERM"; }
+/// The login and the permissions are checked again when a command is applied.
+bool is_denial(const Reply& reply) {
+  return reply.is_error() &&
+         (error_prefix(reply.text.view()) == "NOPERM" || reply.text.view() == kNoAuthError);
+}
 
 }  // namespace
 
@@ -38,26 +42,41 @@ void ClientConnection::keep_arguments(std::uint64_t number, RedisCommand command
     slot->command = std::move(command);
     return;
   }
+  if (!slot->monitored && !instruments_.logs_slow_commands())
+    return;
   auto& detail = details_[number];
   detail.abbreviated = abbreviated(command);
   if (slot->monitored)
     detail.monitored = monitored_arguments(command);
 }
 
-void ClientConnection::finish_call(Slot& slot, std::uint64_t now_us) {
-  const auto found = details_.empty() ? decltype(details_)::node_type() : details_.extract(first_slot_);
+void ClientConnection::finish_remaining_calls() {
+  auto number = first_slot_;
+  for (auto& slot : slots_) {
+    if (const auto found = details_.find(number); !slot.done && found != details_.end())
+      slot.reply.elements.resize(found->second.queued.size());  // of an EXEC
+    if (slot.done || slot.disposition == Disposition::run)
+      finish_call(slot, number, shared_->now_us());
+    ++number;
+  }
+}
+
+void ClientConnection::finish_call(Slot& slot, std::uint64_t number, std::uint64_t now_us) {
+  const auto found = details_.empty() ? decltype(details_)::node_type() : details_.extract(number);
   const auto* detail = found.empty() ? nullptr : &found.mapped();
   const bool failed = slot.reply.is_error();
   if (failed)
     count_error(slot.reply.text.view());
   if (slot.spec == nullptr || (slot.disposition == Disposition::queued && !failed))
     return;
-  if (slot.disposition != Disposition::run || (failed && is_denial(slot.reply))) {
+  // A script that has called something was not denied, whatever it replies.
+  const bool has_calls = detail != nullptr && detail->scripts != nullptr;
+  if (slot.disposition != Disposition::run || (failed && !has_calls && is_denial(slot.reply))) {
     ++instruments_.commands().of(*slot.spec).rejected;
     return;
   }
   const auto us = now_us - std::min(now_us, slot.began_us);
-  if (detail != nullptr && detail->scripts != nullptr)
+  if (has_calls)
     count_script_calls(*detail->scripts);
   const bool is_transaction = detail != nullptr && !detail->queued.empty();
   if (is_transaction && slot.reply.elements.size() == detail->queued.size()) {
@@ -66,7 +85,7 @@ void ClientConnection::finish_call(Slot& slot, std::uint64_t now_us) {
   }
   instruments_.count_call(*slot.spec, us, failed);
   if (instruments_.is_slow(us) && (slot.spec->flags & kFlagSkipSlowlog) == 0 &&
-      (detail != nullptr || !slot.command.args.empty()))
+      (!slot.command.args.empty() || (detail != nullptr && !detail->abbreviated.empty())))
     instruments_.log_slow(slot.command.args.empty() ? detail->abbreviated : abbreviated(slot.command), us,
                           info());
   if (slot.monitored) {
@@ -90,12 +109,14 @@ void ClientConnection::finish_queued_calls(const Slot& slot, const CallDetail& d
       count_error(reply.text.view());
     if (is_denial(reply)) {
       ++instruments_.commands().of(*spec).rejected;
+      if (slot.monitored && !is_local)
+        show_script_calls(detail, request);  // a script can make up such a reply
       continue;
     }
     instruments_.count_call(*spec, us, reply.is_error());
     const bool stays_in_log = detail.queued.size() - position <= instruments_.settings().slowlog_max_len;
     const bool logged = stays_in_log && instruments_.is_slow(us);
-    const bool shown = slot.monitored && (spec->flags & kFlagAdmin) == 0;
+    const bool shown = slot.monitored && (spec->flags & kFlagAdmin) == 0 && !shared_->group.skip_line();
     if (!logged && !shown)
       continue;
     const auto command = is_local ? *local : decode_request(detail.requests[request]).value().command;
@@ -126,7 +147,7 @@ void ClientConnection::count_error(std::string_view text, std::uint64_t times) {
 
 void ClientConnection::show_call(Slot& slot, const CallDetail* detail) {
   slot.monitored = false;
-  if ((slot.spec->flags & kFlagAdmin) != 0)
+  if ((slot.spec->flags & kFlagAdmin) != 0 || shared_->group.skip_line())
     return;
   if (!slot.command.args.empty())
     shared_->group.show(slot.database, info().address, monitored_arguments(slot.command));
@@ -140,7 +161,8 @@ void ClientConnection::show_script_calls(const CallDetail& detail, std::size_t r
   const auto& shown = detail.scripts->shown;
   for (auto call = std::ranges::lower_bound(shown, request, {}, &ScriptCalls::Shown::request);
        call != shown.end() && call->request == request; ++call)
-    shared_->group.show(call->database, "lua", monitored_arguments(call->command));
+    if (!shared_->group.skip_line())
+      shared_->group.show(call->database, "lua", monitored_arguments(call->command));
 }
 
 void ClientConnection::show_blocked_call() {

@@ -9,6 +9,7 @@
 #include "messages/assert.hpp"
 #include "messages/fault_points.hpp"
 #include "messages/limits.hpp"
+#include "statemachine/transaction/script_calls.hpp"
 #include "storage/fs/real_env.hpp"
 #include "storage/snapshot/in_place.hpp"
 #include "storage/snapshot/snapshot_install.hpp"
@@ -163,7 +164,10 @@ caf::result<Index> StateMachineState::finish_install(const FinishInstall& call) 
 Result<void> StateMachineState::answer(const std::vector<StateQuery>& queries, StateAnswers& answers,
                                        std::uint64_t& bytes) {
   answers.answers.reserve(queries.size());
+  std::uint64_t shown_bytes = 0;
   const auto take = [&](StateAnswer answer) {
+    if (answer.script_calls != nullptr)
+      answer.script_calls->add_to_batch(shown_bytes);
     bytes += weight_bytes(answer.reply);
     answers.answers.push_back(std::move(answer));
     return bytes <= kMaxReplyBytes;

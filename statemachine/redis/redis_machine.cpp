@@ -56,8 +56,7 @@ class BatchLimits {
       effects.messages_lost = true;
     }
     for (; scripts_ < effects.scripts.size(); ++scripts_)
-      if (auto& calls = *effects.scripts[scripts_].calls; (shown_bytes_ += calls.shown_bytes) > kMaxHeldBytes)
-        calls.shown = std::vector<ScriptCalls::Shown>();
+      effects.scripts[scripts_].calls->add_to_batch(shown_bytes_);
     if (effects.ready.size() > kMostReadyKeys) {
       effects.ready.clear();
       effects.all_ready = true;

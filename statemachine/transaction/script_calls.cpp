@@ -28,6 +28,12 @@ void ScriptCalls::show(std::uint8_t database, const RedisCommand& command) {
     shown.push_back({request, database, command});
 }
 
+void ScriptCalls::add_to_batch(std::uint64_t& batch_bytes) {
+  batch_bytes += shown_bytes;
+  if (batch_bytes > kMaxShownBatchBytes)
+    shown = std::vector<Shown>();
+}
+
 void ScriptCalls::end_request(const Reply& reply) {
   ++request;
   const auto last = std::exchange(last_error, {});

@@ -18,6 +18,8 @@ struct CommandSpec;
 struct ScriptCalls {
   /// Of `shown`. Later calls are only counted.
   static constexpr std::uint64_t kMaxShownBytes = 256u << 10;
+  /// The same for all entries, or all queries, of one batch.
+  static constexpr std::uint64_t kMaxShownBatchBytes = 8u << 20;
 
   struct Count {
     const CommandSpec* spec = nullptr;
@@ -41,6 +43,8 @@ struct ScriptCalls {
   /// A client's command, or one of an EXEC, has its reply. An error that a script passes on counts once only:
   /// as that reply.
   void end_request(const Reply& reply);
+  /// `batch_bytes`: the sum over the batch so far. Drops `shown` if that gets too large.
+  void add_to_batch(std::uint64_t& batch_bytes);
   bool empty() const { return counts.empty() && errors.empty(); }
 
   bool monitored = false;   // fill `shown`

@@ -120,6 +120,69 @@ def a_duration_includes_consensus(options):
         expect_equal(client.call("LATENCY", "HISTORY", "replication"), [], "HISTORY after RESET")
 
 
+def shown_until_now(monitor, client):
+    """The monitor's lines, without their heads."""
+    client.call("ECHO", "end")
+    lines = []
+    while (line := monitor.read_reply().split("] ", 1)[1]) != '"ECHO" "end"':
+        lines.append(line)
+    return lines
+
+
+def commands_count_though_their_client_is_gone(options):
+    node = options.leader
+    others = options.cluster.followers(node)
+    with node.connect(PATIENCE) as admin, node.connect(PATIENCE) as monitor, node.connect(PATIENCE) as client:
+        client_id = client.call("CLIENT", "ID")
+        admin.call("CONFIG", "RESETSTAT")
+        monitor.call("MONITOR")
+        client.pipeline([("MULTI",), ("SET", "orphan", "v")])
+        for other in others:
+            other.pause()
+        try:
+            client.send("EXEC")
+            eventually(PATIENCE, "EXEC is read", lambda: b"cmd=exec" in admin.call("CLIENT", "LIST"))
+            expect_equal(admin.call("CLIENT", "KILL", "ID", client_id), 1, "KILL")
+        finally:
+            for other in others:
+                other.resume()
+        eventually(PATIENCE, "the write is applied", lambda: admin.call("GET", "orphan") == b"v")
+        expect_equal([line for line in shown_until_now(monitor, admin) if not line.startswith('"GET"')],
+                     ['"MULTI"', '"SET" "orphan" "v"', '"EXEC"'], "MONITOR")
+        expect_equal(command_stats(admin)["set"]["calls"], "1", "calls")
+
+
+def a_large_transaction_is_shown_in_part(options):
+    with options.leader.connect(PATIENCE) as monitor, options.leader.connect(PATIENCE) as client:
+        monitor.call("MONITOR")
+        client.pipeline([("MULTI",), *[("ECHO", b"\0" * 600_000)] * 4, ("EXEC",)])
+        expect_equal([line[:30] for line in shown_until_now(monitor, client)[3:]], ['"... (3 more commands)"'],
+                     "after MULTI and two ECHOs")
+
+
+def denials_are_counted_and_not_shown(options):
+    node = options.follower
+    with node.connect(PATIENCE) as admin, node.connect(PATIENCE) as monitor, node.connect(PATIENCE) as client:
+        expect_equal(admin.call("ACL", "SETUSER", "reader", "on", ">secret", "~*", "+get"), "OK", "SETUSER")
+        admin.call("CONFIG", "RESETSTAT")
+        monitor.call("MONITOR")
+        client.pipeline([("AUTH", "reader", "wrong"), ("AUTH", "reader", "secret"), ("DEL", "k")])
+        expect_equal(shown_until_now(monitor, admin), ['"AUTH" "(redacted)" "(redacted)"'] * 2, "MONITOR")
+        stats = command_stats(admin)
+        expect_equal([[stats[name][part] for part in ("calls", "rejected_calls", "failed_calls")]
+                      for name in ("auth", "del")], [["2", "0", "1"], ["0", "1", "0"]], "AUTH and DEL")
+        expect_equal(section(admin, "errorstats"), {"errorstat_NOPERM": "count=1", "errorstat_WRONGPASS": "count=1"},
+                     "errorstats")
+
+
+def a_script_cannot_pass_for_denied(options):
+    script = ("EVAL", "redis.call('del', 'k'); return redis.error_reply('NOPERM no')", 0)
+    with options.leader.connect(PATIENCE) as monitor, options.leader.connect(PATIENCE) as client:
+        monitor.call("MONITOR")
+        client.pipeline([script, ("MULTI",), script, ("EXEC",)])
+        expect_equal(shown_until_now(monitor, client).count('"del" "k"'), 2, "calls shown")
+
+
 def a_monitor_that_falls_behind_is_closed(options):
     node = options.leader
     with node.connect(PATIENCE) as monitor, node.connect(PATIENCE) as client:
@@ -177,6 +240,8 @@ def main(options):
         options.follower = options.cluster.followers(options.leader)[0]
         run_cases(options, [instruments_agree_with_redis, commands_count_where_their_client_is,
                             a_duration_includes_consensus, flags_and_parameters, the_exporter_scrapes_without_an_error,
+                            denials_are_counted_and_not_shown, a_script_cannot_pass_for_denied,
+                            commands_count_though_their_client_is_gone, a_large_transaction_is_shown_in_part,
                             a_monitor_that_falls_behind_is_closed])
 
 

@@ -26,6 +26,7 @@ struct InstrumentSettings {
 /// Of commands at the Redis port. A leader with an endpoint also exports its part of what other nodes sample.
 struct TracingSettings {
   /// URL of an OpenTelemetry collector's HTTP port. Empty: nothing is traced.
+  /// Node::stop() does not wait for a lookup of its host name: that thread ends when the lookup does.
   std::string otlp_endpoint;
   /// trace-sample-rate: the share of commands, from 0 to 1.
   double sample_rate = 0.01;
