@@ -75,7 +75,9 @@ bool WalFile::any_record_behind(std::uint64_t from) const {
   std::string why;
   for (auto at = from; at + kWalHeaderBytes <= bytes_.size(); ++at) {
     const auto type = static_cast<std::uint8_t>(bytes_[at + 6]);
-    if ((type == kFull || type == kFirst) && fragment_at(at, why)) {
+    // No fragment crosses the end of a block. In random bytes that spares most of the checksums.
+    const auto end = at % kWalBlockBytes + kWalHeaderBytes + load_little<std::uint16_t>(&bytes_[at + 4]);
+    if ((type == kFull || type == kFirst) && end <= kWalBlockBytes && fragment_at(at, why)) {
       return true;
     }
   }

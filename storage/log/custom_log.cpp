@@ -6,11 +6,13 @@
 #include <exception>
 #include <kiwi/log_storage.hpp>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "messages/assert.hpp"
+#include "messages/salted_checksum.hpp"
 #include "storage/db/verify_files.hpp"
 #include "storage/fs/durable_dir.hpp"
 #include "storage/fs/little_endian.hpp"
@@ -37,7 +39,24 @@ rocksdb::Status catching(const Call& call) {
     return call();
   } catch (const std::exception& e) {
     return rocksdb::Status::IOError("the log store threw", e.what());
+  } catch (...) {
+    return rocksdb::Status::IOError("the log store threw", "no std::exception");
   }
+}
+
+/// Its own inverse.
+std::string masked(std::string bytes, std::uint64_t salt) {
+  std::string place;
+  for (std::uint64_t offset = 0; offset < bytes.size(); offset += sizeof(offset)) {
+    place.clear();
+    put_little(place, offset);
+    auto mask = salted_checksum64(place, salt);
+    for (char& byte : std::span(bytes).subspan(offset, std::min(sizeof(mask), bytes.size() - offset))) {
+      byte = static_cast<char>(byte ^ static_cast<char>(mask));
+      mask >>= 8;
+    }
+  }
+  return bytes;
 }
 
 /// What the store keeps as its state.
@@ -85,14 +104,15 @@ class CustomLog final : public LogStore {
     return put(std::move(first), {});
   }
 
-  Result<void> recover(const LogStoreOptions& options, InstanceId instance, Recovered& found) {
+  Result<void> recover(const LogStoreOptions& options, const LogMarker& marker, Recovered& found) {
+    salt_ = marker.salt;
     if (auto opened = open_storage(*options.custom, false); !opened)
       return opened;
     auto stored = read_stored();
     if (!stored)
       return tl::unexpected(stored.error());
     const auto state = stored->shape.state;
-    if (state.instance != instance)
+    if (state.instance != marker.instance)
       return tl::unexpected(foreign());
     found.identity = stored->head.identity;
     found.bindings = stored->head.bindings;
@@ -244,7 +264,7 @@ class CustomLog final : public LogStore {
     const auto name = [&] { return "entry " + to_string(index); };
     if (const auto status = catching([&] { return storage_->read_entry(index.value, bytes); }); !status.ok())
       return tl::unexpected(to_open_error(status, kReading, dir_ + ": " + name()));
-    auto entry = decode_entry(Bytes(std::move(bytes)));
+    auto entry = decode_entry(Bytes(masked(std::move(bytes), salt_)));
     if (!entry)
       return tl::unexpected(corrupt(kReading, name() + ": " + entry.error().what));
     if (entry->id.index != index)
@@ -282,7 +302,7 @@ class CustomLog final : public LogStore {
     batch.truncate_from = first <= last().index ? first.value : 0;
     batch.purge_to = state.purged.index > purged().index ? state.purged.index.value : 0;
     batch.first_index = first.value;
-    for (const auto* entry : fresh) batch.entries.push_back(encode_entry(*entry));
+    for (const auto* entry : fresh) batch.entries.push_back(masked(encode_entry(*entry), salt_));
     batch.state = encode(next);
     return batch;
   }
@@ -322,6 +342,7 @@ class CustomLog final : public LogStore {
   const std::string dir_;
   const std::optional<DirLock> lock_;  // released after the store is closed
   std::unique_ptr<LogStorage> storage_;
+  std::uint64_t salt_ = 0;
   Stored stored_;
   LogStoreStats stats_;
   ScrubFigures scrub_;
@@ -355,11 +376,11 @@ Result<void> create_custom_log(const LogStoreOptions& options, const Identity& i
   return CustomLog(options, std::nullopt).initialize(*options.custom, identity);
 }
 
-Result<std::unique_ptr<LogStore>> open_custom_log(const LogStoreOptions& options, InstanceId instance,
+Result<std::unique_ptr<LogStore>> open_custom_log(const LogStoreOptions& options, const LogMarker& marker,
                                                   DirLock lock, Recovered& recovered) {
   auto log = std::make_unique<CustomLog>(options, std::move(lock));
   Recovered found;
-  if (auto opened = log->recover(options, instance, found); !opened)
+  if (auto opened = log->recover(options, marker, found); !opened)
     return tl::unexpected(opened.error());
   recovered = std::move(found);
   return log;

@@ -83,7 +83,7 @@ Result<std::unique_ptr<LogStore>> LogStore::open(const LogStoreOptions& options,
     return tl::unexpected(to_error(status, kOpening, options.dir));
   }
   if (!marker->store.empty()) {
-    return open_custom_log(options, marker->instance, std::move(*lock), recovered);
+    return open_custom_log(options, *marker, std::move(*lock), recovered);
   }
   return SegmentLog::open(options, *marker, std::move(*lock), recovered);
 }

@@ -6,6 +6,7 @@
 
 #include <rocksdb/db.h>
 
+#include <algorithm>
 #include <kiwi/log_storage.hpp>
 #include <limits>
 #include <utility>
@@ -17,6 +18,16 @@
 
 namespace kiwi {
 namespace {
+
+/// A database that was once open always has a write-ahead log. Without it RocksDB would open as of its last
+/// flush, in silence.
+rocksdb::Status require_wal(rocksdb::Env& env, const std::string& dir) {
+  std::vector<std::string> names;
+  auto status = env.GetChildren(dir, &names);
+  if (status.ok() && std::ranges::none_of(names, [](const auto& name) { return name.ends_with(".log"); }))
+    return rocksdb::Status::Corruption("the write-ahead log (*.log) is missing");
+  return status;
+}
 
 class RocksDbLogStorage final : public LogStorage {
  public:
@@ -41,7 +52,9 @@ class RocksDbLogStorage final : public LogStorage {
     // Rule 5: by default RocksDB stops at any damage in its write-ahead log and drops the rest in silence.
     options.wal_recovery_mode = rocksdb::WALRecoveryMode::kAbsoluteConsistency;
     rocksdb::DB* db = nullptr;
-    auto status = storage::cut_torn_wal(*env_, where.dir);
+    auto status = where.is_new ? rocksdb::Status::OK() : require_wal(*env_, where.dir);
+    if (status.ok())
+      status = storage::cut_torn_wal(*env_, where.dir);
     if (status.ok())
       status = storage::open_or_cut_manifest(options, where.dir, &db);
     db_.reset(db);

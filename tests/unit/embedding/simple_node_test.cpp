@@ -28,6 +28,7 @@ struct SimpleNode : testing::Test {
     options.address = member.address;
     options.bootstrap = member.id == first.id;
     options.make_machine = machine;
+    options.log_storage = log_storage;
     options.log_keep_bytes = kKeepBytes;
     options.request_timeout_ms = 60'000;
     return options;
@@ -40,6 +41,7 @@ struct SimpleNode : testing::Test {
     return std::move(*node);
   }
 
+  LogStorageFactory log_storage;
   Folder folder;
   Member first{NodeId(1), {"127.0.0.1", 0, free_port()}};
   Config config{true};
@@ -80,6 +82,18 @@ TEST_F(SimpleNode, ANewMemberStartsFromAStoredSnapshotThatDoesNotKnowIt) {
   }));
   EXPECT_EQ(propose<LockTable>(*joiner, Release{"printer", lease.token}), true);
   EXPECT_EQ(std::filesystem::hard_link_count(folder.path + "/1/data/state.snapshot"), 2U) << "sent as it lay";
+}
+
+TEST_F(SimpleNode, RunsOnTheRocksDbLogStore) {
+  log_storage = rocksdb_log_storage();
+  auto node = open(simple_machine<LockTable>());
+  const auto lease = propose<LockTable>(node, Acquire{"printer", "alice", 3'600'000}).value();
+  ASSERT_FALSE(node.stop());
+  EXPECT_TRUE(std::filesystem::exists(folder.path + "/1/log/store/CURRENT"));
+  // Without the snapshot of the shutdown, the lease can only come from the log.
+  std::filesystem::remove(folder.path + "/1/data/state.snapshot");
+  node = open(simple_machine<LockTable>());
+  EXPECT_EQ(query<LockTable>(node, LastLease{"printer"}).value().value().token, lease.token);
 }
 
 TEST_F(SimpleNode, AnUndecodableProposalDoesNotReachTheLog) {

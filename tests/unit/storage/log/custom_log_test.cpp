@@ -161,5 +161,47 @@ TEST_F(CustomLogTest, TheScrubFindsAMisplacedEntryAndStopsTheLog) {
   EXPECT_THAT(why(log->write({append(6, 6)})), HasSubstr("entry 4 reads as entry 3"));
 }
 
+TEST_F(CustomLogTest, AnExceptionOfAnyTypeIsAnIoError) {
+  expect_refused(with({"memory", [](auto&&...) -> rocksdb::Status { throw 1; }}), StorageKind::io,
+                 "the log store threw");
+}
+
+class RocksDbLogTest : public CustomLogTest {
+ protected:
+  void SetUp() override {
+    options = with(rocksdb_log_storage());
+    CustomLogTest::SetUp();
+  }
+  std::string wal_path() const {
+    std::string newest;
+    for (const auto& file : std::filesystem::directory_iterator(options.dir + "/" + kCustomStoreFolder))
+      if (file.path().extension() == ".log")
+        newest = std::max(newest, file.path().string());
+    return newest;
+  }
+  /// Without the zeroes that were written ahead.
+  std::string wal() const {
+    const auto bytes = read_file(wal_path());
+    return bytes.substr(0, bytes.find_last_not_of('\0') + 1);
+  }
+};
+
+TEST_F(RocksDbLogTest, ATornEntryThatHoldsRecordsOfTheStoreIsDropped) {
+  const auto records = wal();
+  ASSERT_FALSE(records.empty());
+  ASSERT_TRUE(Opened(options)->write({append({entry(6, 1, records + std::string(100, 'x'))})}));
+  const auto whole = wal();
+  write_file(wal_path(), whole.substr(0, whole.size() - 50));
+  const Opened log(options);
+  ASSERT_TRUE(log) << why(log.error);
+  EXPECT_EQ(log.found.last, log_id(1, 5));
+}
+
+TEST_F(RocksDbLogTest, ALostWriteAheadLogIsCorruption) {
+  ASSERT_TRUE(std::filesystem::remove(wal_path()));
+  for (int attempt = 0; attempt < 2; ++attempt)
+    expect_refused(options, StorageKind::corruption, "the write-ahead log (*.log) is missing");
+}
+
 }  // namespace
 }  // namespace kiwi::storage
