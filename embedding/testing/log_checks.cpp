@@ -241,7 +241,12 @@ std::vector<kiwi::ConformanceCheck> kiwi::log_store_checks(const LogStorageFacto
       changing("vote", "Every batch replaces the state, also one without entries.",
                {LogChange::vote, LogChange::bind}),
       make_check("reopen", "A store that is closed and opened holds what it held.",
-                 [=](const std::string& root) { check_batches(root, factory, all_changes(kBatches), 1); })};
+                 [=](const std::string& root) { check_batches(root, factory, all_changes(kBatches), 1); }),
+      make_check("large", "The state may have many KiB, and an entry more than kiwi::kMaxRequestBytes.",
+                 [=](const std::string& root) {
+                   check_batches(root, factory,
+                                 model_batches({LogChange::largest_state, LogChange::largest_entry}, 3), 1);
+                 })};
   if (access == FileAccess::direct)
     return checks;
   const auto failing = [&](const char* name, const char* advice, sim::FaultKind kind, sim::DiskOp op) {

@@ -5,12 +5,15 @@
 #include <random>
 #include <utility>
 
+#include "messages/limits.hpp"
+
 namespace kiwi::conformance {
 namespace {
 
 constexpr std::uint64_t kSmallPayloadBytes = 700;
 constexpr std::uint64_t kLargePayloadBytes = 70'000;
 constexpr std::uint64_t kPieceBytes = 1000;
+constexpr std::size_t kLongestDnsName = 253;
 
 std::string range_text(LogId purged, LogId last) {
   return "the entries after " + to_string(purged) + " up to " + to_string(last) + " (term/index)";
@@ -18,6 +21,15 @@ std::string range_text(LogId purged, LogId last) {
 
 std::string vote_text(const Vote& vote) {
   return "node " + to_string(vote.voted_for) + " in term " + to_string(vote.term);
+}
+
+Membership largest_membership() {
+  std::vector<Member> members;
+  for (std::uint16_t id = 1; id <= kMaxMembers; ++id)
+    members.push_back({NodeId(id), {std::string(kLongestDnsName, 'h'), 0, id}});
+  auto membership = membership_of(std::move(members));
+  for (std::uint64_t i = 1; i <= kMaxRemovedMembers; ++i) membership.removed.emplace_back(kMaxMembers + i);
+  return membership;
 }
 
 class BatchWriter {
@@ -62,6 +74,12 @@ class BatchWriter {
         step.has_binding = true;
         step.binding = {NodeId(2 + log_.bindings.size()), InstanceId(random_() | 1)};
         return add(step, "record a peer");
+      case LogChange::largest_state:
+        step.reset_to = step.reset_membership_id = {++term_, log_.last().index + 1};
+        step.reset_membership = largest_membership();
+        return add(step, "install a snapshot with the largest membership");
+      case LogChange::largest_entry:
+        return append(kMaxRequestBytes);
     }
   }
 
@@ -69,8 +87,10 @@ class BatchWriter {
     LogWrite step;
     const auto first = log_.last().index + 1;
     for (std::uint64_t i = 0, count = 2 + random_() % 3; i < count; ++i) {
-      std::string payload(i == 0 ? most_bytes : random_() % 3 * (random_() % kSmallPayloadBytes), '\0');
+      const auto bytes = i == 0 ? most_bytes : random_() % 3 * (random_() % kSmallPayloadBytes);
+      std::string payload(std::min(bytes, kLargePayloadBytes), '\0');
       std::ranges::generate(payload, [this] { return static_cast<char>(random_()); });
+      while (payload.size() < bytes) payload += payload.substr(0, bytes - payload.size());
       step.entries.push_back({{term_, first + i}, EntryKind::command, ++now_ms_, Bytes(std::move(payload))});
     }
     add(step, "append " + to_string(first) + " to " + to_string(step.entries.back().id.index));

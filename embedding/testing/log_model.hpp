@@ -27,7 +27,18 @@ struct LogModel {
   std::vector<PeerBinding> bindings;
 };
 
-enum class LogChange : std::uint8_t { append, append_large, truncate, purge, purge_all, reset, vote, bind };
+enum class LogChange : std::uint8_t {
+  append,
+  append_large,
+  truncate,
+  purge,
+  purge_all,
+  reset,
+  vote,
+  bind,
+  largest_state,
+  largest_entry
+};
 
 struct ModelBatch {
   std::string text;  // "batch 3 (truncate from 7, append 7 to 9)"

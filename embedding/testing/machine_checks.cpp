@@ -1,5 +1,6 @@
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,28 +37,41 @@ void check_replay(const Reference& reference, const std::string& root) {
   restart("after request_flush()", Reference::kEntries);
 }
 
-BuiltSnapshot snapshot_of(const Reference& reference, const Disk& disk) {
+struct Snapshots {
+  BuiltSnapshot built;
+  std::optional<BuiltSnapshot> current;
+};
+
+Snapshots snapshots_of(const Reference& reference, const Disk& disk) {
   TestedReplica leader(reference, disk);
   leader.apply_until(3 * kQuarter);
-  return leader.build_snapshot();
+  Snapshots snapshots{leader.build_snapshot(), {}};
+  under("link_current_snapshot()", [&] { snapshots.current = leader.link_current_snapshot(); });
+  return snapshots;
+}
+
+void check_install(const Reference& reference, const Disk& disk, const BuiltSnapshot& snapshot,
+                   std::uint64_t index) {
+  TestedReplica follower(reference, disk);
+  follower.apply_until(index);
+  follower.install(snapshot.manifest.meta, follower.receive(snapshot));
+  follower.apply_until(Reference::kEntries);
+  under("closed and opened", [&] {
+    follower.reopen();
+    follower.expect_state();
+    follower.apply_until(Reference::kEntries);
+  });
 }
 
 void check_snapshot(const Reference& reference, const std::string& root) {
-  const auto snapshot = snapshot_of(reference, Disk(root + "/leader"));
-  for (const auto index : {std::uint64_t{0}, kQuarter}) {
+  const auto snapshots = snapshots_of(reference, Disk(root + "/leader"));
+  for (const auto index : {std::uint64_t{0}, kQuarter})
     under("a snapshot replaces the state at index " + std::to_string(index), [&] {
-      const Disk disk(root + "/follower" + std::to_string(index));
-      TestedReplica follower(reference, disk);
-      follower.apply_until(index);
-      follower.install(snapshot.manifest.meta, follower.receive(snapshot));
-      follower.apply_until(Reference::kEntries);
-      under("closed and opened", [&] {
-        follower.reopen();
-        follower.expect_state();
-        follower.apply_until(Reference::kEntries);
-      });
+      check_install(reference, Disk(root + "/follower" + std::to_string(index)), snapshots.built, index);
     });
-  }
+  if (snapshots.current)
+    under("the snapshot of link_current_snapshot() is installed",
+          [&] { check_install(reference, Disk(root + "/linked"), *snapshots.current, 0); });
 }
 
 /// The power fails before each change that `work` makes to the disk, and after the last.
@@ -76,7 +90,12 @@ void check_each_step(const Reference& reference, const Disk& disk, TestedReplica
           {"power failure before " + operation, disk.simulated()->disk.after_kill(), replica.durable()});
   };
   disk.before_change(record);
-  work();
+  try {
+    work();
+  } catch (...) {
+    disk.simulated()->power_off();  // the machine may write as it closes, when `crashes` is gone
+    throw;
+  }
   record("anything else");
   disk.simulated()->power_off();
   disk.require_env_used();
@@ -103,7 +122,7 @@ void check_crashes(const Reference& reference, const std::string& root) {
 }
 
 void check_crashes_in_install(const Reference& reference, const std::string& root) {
-  const auto snapshot = snapshot_of(reference, Disk(root, {}));
+  const auto snapshot = snapshots_of(reference, Disk(root, {})).built;
   const Disk disk(root, {});
   TestedReplica follower(reference, disk);
   follower.apply_until(kQuarter);

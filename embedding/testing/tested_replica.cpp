@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "actors/snapshot_builder/snapshot_manifest_check.hpp"
 #include "embedding/testing/machine_support.hpp"
 #include "messages/codec.hpp"
 #include "messages/content_hash.hpp"
@@ -208,18 +209,41 @@ void TestedReplica::request_flush() {
 }
 
 BuiltSnapshot TestedReplica::build_snapshot() {
-  const auto files = storage::snapshot_files(&disk_.env());
   const auto parent = storage::built_folder(disk_.root());
-  must(files->make_folder(parent), "making " + parent);
+  must(storage::snapshot_files(&disk_.env())->make_folder(parent), "making " + parent);
   const auto builder = must(opened_.machine->get_snapshot_builder(), "get_snapshot_builder()");
-  BuiltSnapshot built{must(builder->build_snapshot(parent), "build_snapshot()"), {}};
+  auto manifest = must(builder->build_snapshot(parent), "build_snapshot()");
+  const auto index = applied();
+  apply_until(index + kLargestBatch);
+  flush();
+  return read_snapshot(std::move(manifest), index);
+}
+
+std::optional<BuiltSnapshot> TestedReplica::link_current_snapshot() {
+  const auto current = opened_.machine->get_current_snapshot().value_or(std::nullopt);
+  if (!current || !current->last_log_id.index)
+    return std::nullopt;
+  const auto builder = must(opened_.machine->get_snapshot_builder(), "get_snapshot_builder()");
+  auto manifest = builder->link_current_snapshot(storage::built_folder(disk_.root()));
+  if (!manifest)
+    return std::nullopt;
+  // The one that was named, or a later one.
+  const auto index =
+      std::min(std::max(current->last_log_id, manifest->meta.last_log_id).index.value, applied());
+  return read_snapshot(std::move(*manifest), index);
+}
+
+BuiltSnapshot TestedReplica::read_snapshot(SnapshotManifest manifest, std::uint64_t index) const {
+  if (const auto fault = manifest_fault(manifest))
+    throw Violation("every follower would refuse the snapshot " +
+                    printable(std::string_view(manifest.meta.snapshot_id)) + ": " + *fault);
+  const auto files = storage::snapshot_files(&disk_.env());
+  BuiltSnapshot built{std::move(manifest), {}};
   const auto& meta = built.manifest.meta;
   expect_applied("the snapshot", {meta.last_log_id, meta.timestamp_ms, meta.membership, meta.membership_id},
-                 reference_.applied[applied()]);
-  apply_until(applied() + kLargestBatch);
-  flush();
+                 reference_.applied[index]);
   for (const auto& file : built.manifest.files) {
-    const auto path = parent + "/" + meta.snapshot_id + "/" + file.file;
+    const auto path = storage::built_folder(disk_.root()) + "/" + meta.snapshot_id + "/" + file.file;
     ContentHasher hasher;
     hasher.add(built.contents.emplace_back(must(files->read(path, 0, file.bytes), "reading the snapshot")));
     if (hasher.hash().low != file.checksum_low || hasher.hash().high != file.checksum_high)

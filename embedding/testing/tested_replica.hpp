@@ -3,6 +3,7 @@
 // A state machine and a log on one disk, called as a replica's actors call them, and held to a reference.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -61,12 +62,16 @@ class TestedReplica {
   void request_flush();
   /// Applies some more entries before it reads the files.
   BuiltSnapshot build_snapshot();
+  /// After build_snapshot(). Nothing: the machine keeps none or cannot link it, and a replica would build
+  /// one.
+  std::optional<BuiltSnapshot> link_current_snapshot();
   /// Returns the folder with its files.
   std::string receive(const BuiltSnapshot& snapshot);
   void install(const SnapshotMeta& meta, const std::string& folder);
 
  private:
   void do_background_work();
+  BuiltSnapshot read_snapshot(SnapshotManifest manifest, std::uint64_t index) const;
 
   const Reference& reference_;
   const Disk& disk_;

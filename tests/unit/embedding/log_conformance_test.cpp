@@ -86,6 +86,22 @@ TEST(BrokenLogStore, HidesErrors) {
   EXPECT_THAT(failure, AllOf(HasSubstr("write() returned OK"), HasSubstr("Return the error")));
 }
 
+TEST(BrokenLogStore, HasAFixedSlotForTheState) {
+  const auto failure = failure_with("large", [](LogStorage& sound, LogBatch batch) {
+    batch.state = batch.state.substr(0, 4096);
+    return sound.write(batch);
+  });
+  EXPECT_THAT(failure, AllOf(HasSubstr("the largest membership"), HasSubstr("checksum mismatch")));
+}
+
+TEST(BrokenLogStore, HasLengthsOf24Bits) {
+  const auto failure = failure_with("large", [](LogStorage& sound, LogBatch batch) {
+    for (auto& entry : batch.entries) entry.resize(entry.size() % (1U << 24));
+    return sound.write(batch);
+  });
+  EXPECT_THAT(failure, AllOf(HasSubstr("after batch 3 "), HasSubstr("reading from entry")));
+}
+
 TEST(BrokenLogStore, Throws) {
   const auto failure = failure_with(
       "append", [](LogStorage&, const LogBatch&) -> rocksdb::Status { throw std::runtime_error("no luck"); });

@@ -106,6 +106,78 @@ TEST(BrokenMachine, DoesNotSync) {
   EXPECT_THAT(failure_of(checks, "power_failure_in_install"), HasSubstr("power failure before"));
 }
 
+TEST(BrokenMachine, WritesAsItClosesAfterAViolation) {
+  std::uint64_t opened = 0;
+  bool reached_the_disk = true;
+  auto machine = sum_with(Bug::none);
+  machine.simple = {};
+  machine.open = [&](const MachineLocation& where) {
+    const auto close = [&reached_the_disk, where](const std::uint64_t* calls) {
+      reached_the_disk = rocksdb::WriteStringToFile(where.env, "x", where.dir + "/closed", true).ok();
+      delete calls;
+    };
+    const std::shared_ptr<std::uint64_t> calls(new std::uint64_t(++opened), close);
+    return open_simple_machine(simple_machine<BuggySum>(Bug::reply_not_deterministic, calls), where.env,
+                               where.dir, where.initial);
+  };
+  EXPECT_THAT(failure_of(state_machine_checks(machine), "power_failure"), HasSubstr("got the reply"));
+  EXPECT_FALSE(reached_the_disk);
+}
+
+/// A sound machine, but for the id of the snapshots that it builds, or of those that it links.
+class WithBadIds final : public StateMachine {
+ public:
+  WithBadIds(std::unique_ptr<StateMachine> sound, bool linked) : sound_(std::move(sound)), linked_(linked) {}
+  AppliedState applied_state() const override { return sound_->applied_state(); }
+  Result<ApplyResult> apply(const std::vector<Entry>& entries) override { return sound_->apply(entries); }
+  Result<StateAnswer> query(const StateQuery& query) override { return sound_->query(query); }
+  Result<Index> flush() override { return sound_->flush(); }
+  Result<std::optional<StateDigest>> digest_now() override { return sound_->digest_now(); }
+  Result<std::optional<SnapshotMeta>> get_current_snapshot() override {
+    return sound_->get_current_snapshot();
+  }
+  Result<std::unique_ptr<SnapshotBuilder>> get_snapshot_builder() override {
+    return std::make_unique<Builder>(sound_->get_snapshot_builder().value(), linked_);
+  }
+
+ private:
+  struct Builder final : SnapshotBuilder {
+    Builder(std::unique_ptr<SnapshotBuilder> builder, bool in_link)
+        : sound(std::move(builder)), linked(in_link) {}
+    static Result<SnapshotManifest> spoil_if(bool spoil, Result<SnapshotManifest> manifest) {
+      if (spoil)
+        manifest.value().meta.snapshot_id = "snap_12";
+      return manifest;
+    }
+    Result<SnapshotManifest> build_snapshot(const std::string& parent) override {
+      return spoil_if(!linked, sound->build_snapshot(parent));
+    }
+    Result<SnapshotManifest> link_current_snapshot(const std::string& parent) override {
+      return spoil_if(linked, sound->link_current_snapshot(parent));
+    }
+    Result<std::vector<SnapshotFile>> link_current_files(const std::string&) override { return {}; }
+    std::unique_ptr<SnapshotBuilder> sound;
+    bool linked;
+  };
+
+  std::unique_ptr<StateMachine> sound_;
+  bool linked_;
+};
+
+TEST(BrokenMachine, OffersSnapshotsThatFollowersRefuse) {
+  for (const bool linked : {false, true}) {
+    auto machine = sum_with(Bug::none);
+    machine.open = [linked, sound = std::exchange(machine.simple, {})](
+                       const MachineLocation& where) -> Result<std::unique_ptr<StateMachine>> {
+      return std::make_unique<WithBadIds>(
+          open_simple_machine(sound, where.env, where.dir, where.initial).value(), linked);
+    };
+    const auto failure = failure_of(state_machine_checks(machine), "snapshot");
+    EXPECT_THAT(failure, HasSubstr("would refuse the snapshot \"snap_12\""));
+    EXPECT_EQ(failure.starts_with("link_current_snapshot()"), linked) << failure;
+  }
+}
+
 TEST(BrokenMachine, IsNotGiven) {
   EXPECT_THAT(failure_of(state_machine_checks({}), "replay"), HasSubstr("either `simple` or `open`"));
 }
