@@ -3,7 +3,7 @@ project(kiwi VERSION 0.1.0 LANGUAGES CXX)
 
 # One target per folder; each folder's CMakeLists.txt lists its sources by name.
 #
-#   KIWI_BUILD_PROGRAMS  kiwi-node and the fault laboratory (needs CLI11 and nlohmann_json)
+#   KIWI_BUILD_PROGRAMS  kiwi-node and the fault laboratory (needs CLI11)
 #   KIWI_BUILD_TESTS     unit tests (needs GoogleTest and the programs)
 #   KIWI_BUILD_BENCH     benchmarks (needs the programs)
 #   KIWI_BUILD_EXAMPLES  the embedding examples
@@ -78,10 +78,7 @@ if(KIWI_BUILD_PROGRAMS)
   find_package(CLI11 REQUIRED)
   add_subdirectory(node)
 endif()
-find_package(nlohmann_json 3.11 QUIET)
-if(KIWI_BUILD_PROGRAMS OR nlohmann_json_FOUND)
-  add_subdirectory(lab)  # for kiwi-fault and kiwi::simulator
-endif()
+add_subdirectory(lab)  # for kiwi-fault and kiwi::simulator
 add_subdirectory(embedding/testing)
 if(KIWI_INSTALL)
   include(KiwiInstall)

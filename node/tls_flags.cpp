@@ -50,7 +50,7 @@ void define_tls_flags(CLI::App& app, NodeOptions& options) {
       ->default_str("--tls-ca-cert-file");
   app.add_option("--masteruser", options.masteruser,
                  "The user as which RAFT.CLUSTER JOIN logs in at other nodes")
-      ->option_text("NAME")
+      ->option_text("TEXT")
       ->default_str("the default user");
   app.add_option("--masterauth", options.masterauth, "That user's password")
       ->option_text("PASSWORD")

@@ -7,7 +7,8 @@ import tempfile
 from kiwi.check import expect, expect_equal, run
 from kiwi.consumer import ROOT, configure, git_url_of_this_tree, output_of
 
-LIBRARIES = {"messages", "raft", "storage", "statemachine", "server", "actors", "embedding_base", "embedding"}
+LIBRARIES = {"messages", "raft", "storage", "statemachine", "server", "actors", "http", "otlp_exporter",
+             "embedding_base", "embedding"}
 APPLICATION = """
 cmake_minimum_required(VERSION 3.20)
 project(application LANGUAGES CXX)

@@ -125,7 +125,7 @@ def every_flag_has_a_variable(_):
     with Cluster(1, start=False) as cluster:
         for flag in flags:
             name = "KIWI_" + flag.upper().replace("-", "_")
-            said = rejection(cluster, "--id", "1", **{name: "wrong"})  # without --dir nothing starts
+            said = rejection(cluster, "--id", "1", **{name: "a wrong one"})  # without --dir nothing starts
             expect(f"{name}: --{flag}" in said, said)
 
 
