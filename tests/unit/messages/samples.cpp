@@ -2,6 +2,11 @@
 
 #include <cstdio>
 
+namespace kiwi {
+// Found by argument-dependent lookup when the members of two reports are compared.
+static bool operator==(const MemberProgress& a, const MemberProgress& b) { return test::same(a, b); }
+}  // namespace kiwi
+
 namespace kiwi::test {
 
 ClientRequest request_of(std::initializer_list<std::string_view> args) {
