@@ -7,6 +7,7 @@
 #   scripts/bench.sh --types rates|large|queues   the data types (bench/data_types.py)
 #   scripts/bench.sh --tls      the share of throughput that Kiwi and Redis keep with TLS: under 2 minutes
 #   scripts/bench.sh --metrics  what a scrape every second costs (bench/metrics_cost.py): about a minute
+#   scripts/bench.sh --scale    data beyond memory, nodes apart, long reads (bench/scale.py): about 15 minutes
 #   scripts/bench.sh --help     the other flags
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -24,5 +25,12 @@ if [ "${1:-}" = --tls ]; then
 fi
 if [ "${1:-}" = --metrics ]; then
   exec "$python" bench/metrics_cost.py "${@:2}"
+fi
+if [ "${1:-}" = --scale ]; then
+  export PATH="$PATH:$build/references/bin"
+  if ! command -v kvrocks >/dev/null && command -v micromamba >/dev/null; then
+    micromamba create -y -q -p "$build/references" -c conda-forge kvrocks valkey-server || say "comparing with Redis"
+  fi
+  KIWI_NODE="$build/node/kiwi-node" exec "$python" bench/scale.py "${@:2}"
 fi
 exec "$python" bench/grid/main.py "$@"

@@ -43,6 +43,8 @@ int main(int argc, char** argv) {
       ->check(CLI::Range(1, 1 << 20))
       ->capture_default_str();
   app.add_option("--seed", options.workload.seed, "Of keys and values")->capture_default_str();
+  app.add_option("--ex", options.workload.expire_seconds,
+                 "Seconds after which a SET's key expires; 0: never");
   app.add_flag("--progress", options.progress, "A line a second on stderr");
   try {
     app.parse(argc, argv);

@@ -13,6 +13,7 @@ struct WorkloadOptions {
   std::uint64_t keys = 100'000;
   std::uint64_t value_bytes = 100;
   std::uint64_t seed = 1;
+  std::uint64_t expire_seconds = 0;  // SET's EX; 0: none
 };
 
 class Workload {
@@ -26,7 +27,9 @@ class Workload {
   std::uint64_t value_bytes_;
   std::bernoulli_distribution is_set_;
   std::mt19937_64 random_;
+  std::string_view set_head_;
   std::string value_head_;
+  std::string set_options_;
   /// Letters at random; each value is another piece of them. Tables of a database hold many values side by
   /// side: were they alike, who compresses would be flattered.
   std::string text_;

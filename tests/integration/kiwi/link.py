@@ -9,9 +9,10 @@ PIECE = 1 << 18
 class Link:
     """Forwards 127.0.0.1:port to host:port, in a thread of its own, from start() to close()."""
 
-    def __init__(self, port, host):
+    def __init__(self, port, host, delay=0.0):
         self.port = port
         self.host = host
+        self.delay = delay          # seconds, in each direction; a delayed link buffers without a limit
         self.forwarded = 0          # bytes towards the node
         self.open_ = True
         self.writers = set()
@@ -77,6 +78,9 @@ class Link:
             while data := await reader.read(PIECE):
                 if count:
                     self.forwarded += len(data)
+                if self.delay:
+                    self.loop.call_later(self.delay, lambda piece=data: writer.is_closing() or writer.write(piece))
+                    continue
                 writer.write(data)
                 await writer.drain()
         finally:

@@ -1,0 +1,230 @@
+"""Data beyond memory, nodes apart and long reads, beside Kvrocks and Valkey. Prints Markdown.
+
+The servers take turns. A figure is the median of the rounds, a ratio the median of the rounds' ratios.
+"""
+import argparse
+import contextlib
+import json
+import os
+import random
+import selectors
+import socket
+import statistics
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import distance
+import references
+from references import Server
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "tests", "integration"))
+from kiwi.client import Connection  # type: ignore[import]  # noqa: E402
+from kiwi.cluster import Cluster, kiwi_node  # type: ignore[import]  # noqa: E402
+
+CONNECTIONS = 50
+KEYS_PER_MSET = 20
+STRIDE = 2_654_435_761  # a prime: multiples of it visit every key once, far from the order of the keys
+LETTERS = bytes(ord("a") + byte % 26 for byte in range(256))
+Rounds = dict[str, list[float]]
+
+
+class Run:
+    def __init__(self, options: argparse.Namespace) -> None:
+        self.rounds: int = options.rounds
+        self.seconds: float = options.seconds
+        self.keys: int = options.keys
+        self.programs: dict[str, str] = {"Kiwi": kiwi_node(), **({"before": options.before} if options.before else {})}
+
+    @contextlib.contextmanager
+    def kiwis(self, nodes: int, *flags: str) -> Iterator[list[Server]]:
+        with contextlib.ExitStack() as stack:
+            servers = []
+            for name, program in self.programs.items():
+                cluster = stack.enter_context(Cluster(nodes, ["--request-timeout-ms", "60000", *flags], start=False))
+                for node in cluster.nodes:
+                    node.program = program
+                cluster.start()
+                leader = cluster.wait_leader()
+                servers.append(Server(name, leader.redis_port, leader.dir, leader.process))
+            yield servers
+
+    def in_turns(self, servers: list[Server], measure: Callable[[Server], float]) -> Rounds:
+        rounds = [[measure(server) for server in servers] for _ in range(self.rounds)]
+        return {server.name: list(figures) for server, figures in zip(servers, zip(*rounds))}
+
+    def rate(self, server: Server, what: str, keys: int, *flags: str) -> float:
+        program = Path(kiwi_node()).parent.parent / "bench" / "kiwi-load"
+        seen = json.loads(subprocess.check_output(
+            [str(program), "--port", str(server.port), "--what", what, "--keys", str(keys), "--warm-up", "0.3",
+             "--seconds", str(self.seconds), "--seed", str(random.getrandbits(32)), *flags]))
+        if seen["errors"]:
+            raise RuntimeError(f"{server.name} answered with errors: {seen['errors']}")
+        return float(seen["rate"])
+
+
+def row(case: str, rounds: Rounds, form: str = ",.0f", reference: str = "") -> None:
+    cells = []
+    for name, figures in rounds.items():
+        cells.append(f"{name} {statistics.median(figures):{form}}")
+        if reference and name != reference:
+            cells[-1] += f" ({statistics.median(a / b for a, b in zip(figures, rounds[reference])):.2f} of {reference})"
+    print(f"| {case} | {'; '.join(cells)} |", flush=True)
+
+
+def settle(servers: list[Server]) -> None:
+    """Waits up to a minute for compactions, so that no server runs during another's turn."""
+    for _ in range(120):
+        before = sum(server.process.cpu_seconds() for server in servers)
+        time.sleep(0.5)
+        if sum(server.process.cpu_seconds() for server in servers) - before < 0.06:
+            break
+    os.sync()
+
+
+def msets(numbers: range, keys: int, value_bytes: int) -> list[bytes]:
+    pair = b"$16\r\nkey:%%012d\r\n$%d\r\n%%s\r\n" % value_bytes
+    commands = []
+    for first in range(0, len(numbers), KEYS_PER_MSET):
+        some = numbers[first:first + KEYS_PER_MSET]
+        text = os.urandom(len(some) * value_bytes).translate(LETTERS)
+        commands.append(b"*%d\r\n$4\r\nMSET\r\n" % (1 + 2 * len(some)) + b"".join(
+            pair % (n * STRIDE % keys, text[i * value_bytes:(i + 1) * value_bytes]) for i, n in enumerate(some)))
+    return commands
+
+
+def send_all(server: Server, commands: list[bytes]) -> float:
+    """Seconds that 50 connections take, with one command in flight on each."""
+    pending, begin = iter(commands), time.monotonic()
+    with selectors.DefaultSelector() as selector, contextlib.ExitStack() as stack:
+        for _, command in zip(range(CONNECTIONS), pending):
+            connection = stack.enter_context(socket.create_connection(("127.0.0.1", server.port)))
+            connection.sendall(command)
+            selector.register(connection, selectors.EVENT_READ, connection)
+        while selector.get_map():
+            for key, _ in selector.select():
+                if (reply := key.data.recv(256)) != b"+OK\r\n":
+                    raise RuntimeError(f"{server.name} answered MSET with {reply!r}")
+                if command := next(pending, b""):
+                    key.data.sendall(command)
+                else:
+                    selector.unregister(key.data)
+    return time.monotonic() - begin
+
+
+def load(servers: list[Server], keys: int, value_bytes: int, parts: int) -> Rounds:
+    """Keys a second, in each part of the load."""
+    rates: Rounds = {server.name: [] for server in servers}
+    for part in range(parts):
+        numbers = range(keys * part // parts, keys * (part + 1) // parts)
+        commands = msets(numbers, keys, value_bytes)
+        for server in servers:
+            rates[server.name].append(len(numbers) / send_all(server, commands))
+            settle(servers)
+    return rates
+
+
+def beyond_cache(run: Run) -> None:
+    with run.kiwis(1, "--cache", "256MiB") as kiwis, references.on_disk(256) as other:
+        servers = [*kiwis, other]
+        row(f"loading {run.keys:,} keys by MSET, keys/s", load(servers, run.keys, 96, run.rounds), reference=other.name)
+        for depth in ("1", "16"):
+            row(f"GET over them, pipeline {depth}, ops/s",
+                run.in_turns(servers, lambda server: run.rate(server, "get", run.keys, "--pipeline", depth)),
+                reference=other.name)
+        row("peak RSS, MiB", {server.name: [server.process.peak_resident_bytes() / 2**20] for server in servers})
+
+
+def evict(server: Server) -> None:
+    """Takes its SST files out of the page cache."""
+    for path in Path(server.folder).rglob("*.sst"):
+        with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def longest_set_beside_keys(server: Server) -> float:
+    with Connection(server.port, timeout=120) as reader, Connection(server.port, timeout=120) as writer:
+        with ThreadPoolExecutor(1) as thread:
+            listing, longest = thread.submit(reader.call, "KEYS", "*none*"), 0.0
+            while not longest or not listing.done():
+                begin = time.monotonic()
+                writer.call("SET", "key", "value")
+                longest = max(longest, time.monotonic() - begin)
+                time.sleep(0.002)
+        if listing.result() != []:
+            raise RuntimeError(f"{server.name} answered KEYS with {listing.result()!r}")
+    return longest * 1000
+
+
+def from_disk(run: Run) -> None:
+    keys = run.keys // 10
+
+    def reads(server: Server) -> float:
+        evict(server)
+        return run.rate(server, "get", keys)
+
+    def writer_share(server: Server) -> float:
+        alone = run.rate(server, "set", 1000, "--clients", "1")
+        evict(server)
+        with ThreadPoolExecutor(1) as thread:
+            reading = thread.submit(run.rate, server, "get", keys)
+            beside = run.rate(server, "set", 1000, "--clients", "1")
+            reading.result()
+        return beside / alone
+
+    with run.kiwis(1, "--cache", "64MiB") as kiwis, references.on_disk(64) as other:
+        servers = [*kiwis, other]
+        load(servers, keys, 1000, 4)
+        row(f"longest SET beside KEYS over {keys:,} keys, ms", run.in_turns(servers, longest_set_beside_keys), ".1f")
+        row("GET that goes to the disk, ops/s", run.in_turns(servers, reads), reference=other.name)
+        row("one writer beside such reads, of its rate alone", run.in_turns(servers, writer_share), ".2f")
+
+
+def expiry(run: Run) -> None:
+    with run.kiwis(3) as kiwis, references.in_memory() as other:
+        for case, seconds in (("without", "0"), ("with", "3600")):
+            flags = ["--pipeline", "16", "--ex", seconds]
+            row(f"pipelined SET {case} EX, three nodes, ops/s",
+                run.in_turns([*kiwis, other], lambda server: run.rate(server, "set", 100_000, *flags)),
+                reference=other.name)
+
+
+def apart(run: Run) -> None:
+    found = {name: distance.round_trips(program, run.rounds, run.seconds / 2) for name, program in run.programs.items()}
+    for command in ("GET", "SET"):
+        row(f"{command} with nodes 10 ms apart, round trips", {name: found[name][command] for name in found}, ".2f")
+
+
+def at_rest(run: Run) -> None:
+    def sizes(servers: list[Server]) -> Rounds:
+        return {server.name: [int(subprocess.run(["du", "-sk", server.folder], capture_output=True,
+                                                 check=False).stdout.split()[0]) * 1024 / 1e6] for server in servers}
+
+    with run.kiwis(1) as servers:
+        for server in servers:
+            subprocess.run(["redis-benchmark", "-p", str(server.port), "-t", "set", "-n", "1000000", "-r", "5000",
+                            "-d", "96", "-P", "16"], capture_output=True, check=True)
+        row("disk for 0.5 MB of data after a million updates, MB", sizes(servers))
+        time.sleep(30)
+        row("after 30 s of rest, MB", sizes(servers))
+
+
+def main() -> None:
+    parts = {part.__name__: part for part in (beyond_cache, from_disk, expiry, apart, at_rest)}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--only", nargs="+", choices=list(parts), default=list(parts))
+    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--seconds", type=float, default=3.0, help="of one turn")
+    parser.add_argument("--keys", type=int, default=10_000_000, help="a tenth of them is read from the disk")
+    parser.add_argument("--before", help="an earlier kiwi-node, which takes its turns too")
+    options = parser.parse_args()
+    print("| case | figures |\n|---|---|")
+    for name in options.only:
+        parts[name](Run(options))
+
+
+if __name__ == "__main__":
+    main()
