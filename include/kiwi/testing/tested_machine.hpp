@@ -21,8 +21,8 @@ struct Membership;
 struct StorageError;
 
 struct MachineLocation {
-  /// The arguments of a MachineFactory.
-  const std::string& dir;
+  /// The arguments of a MachineFactory. `initial` is valid only during the call that gets it.
+  std::string dir;
   const Membership& initial;
   /// Outlives the machine. Faults reach only the files that are accessed through it.
   rocksdb::Env* env = nullptr;
