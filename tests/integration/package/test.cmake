@@ -4,4 +4,5 @@ add_test(NAME package_install COMMAND ${CMAKE_COMMAND}
   -D WORK=${CMAKE_CURRENT_BINARY_DIR}/package_install
   -D GENERATOR=${CMAKE_GENERATOR} -D COMPILER=${CMAKE_CXX_COMPILER} -D LAUNCHER=$<$<BOOL:${CCACHE}>:${CCACHE}>
   -P ${CMAKE_CURRENT_LIST_DIR}/run.cmake)
-set_tests_properties(package_install PROPERTIES TIMEOUT 300 LABELS slow)
+# With a cold cache it compiles about ten programs, beside the other tests.
+set_tests_properties(package_install PROPERTIES TIMEOUT 1200 LABELS slow)
