@@ -16,6 +16,9 @@ kiwi_library(node_commands
     commands/recover.cpp
     commands/redis_call.cpp
     commands/restore.cpp
+    commands/status/assessment.cpp
+    commands/status/status.cpp
+    commands/status/survey.cpp
     commands/stopped_directory.cpp
   LINK kiwi::node_options kiwi::actors kiwi::statemachine nlohmann_json::nlohmann_json)
 kiwi_program(kiwi-node

@@ -231,6 +231,7 @@ const char* kAbout =
     "in ./kiwi-data on 127.0.0.1:7379.\n"
     "\n"
     "Subcommands, each with its own --help:\n"
+    "  kiwi-node status        show a running cluster, and what needs an operator\n"
     "  kiwi-node inspect DIR   describe a stopped node's directory, verify checksums\n"
     "  kiwi-node backup        write a node's state to a folder while it serves\n"
     "  kiwi-node restore       create a node of a new cluster from a backup\n"

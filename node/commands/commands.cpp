@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "node/commands/run.hpp"
+#include "node/commands/status/status.hpp"
 #include "node/flag_values.hpp"
 #include "node/help_format.hpp"
 
@@ -113,6 +114,8 @@ std::optional<int> run_subcommand(const std::vector<std::string>& arguments) {
   define_backup(app, backup);
   define_restore(app, restore);
   define_recover(app, recover);
+  StatusArguments status;
+  define_access(define_status(app, status), status.access);
   const auto& all = app.get_subcommands([](CLI::App*) { return true; });
   if (arguments.empty() || std::none_of(all.begin(), all.end(), [&](const CLI::App* sub) {
         return sub->get_name() == arguments.front();
@@ -128,6 +131,8 @@ std::optional<int> run_subcommand(const std::vector<std::string>& arguments) {
                  arguments.front().c_str());
     return kExitUsage;
   }
+  if (app.got_subcommand("status"))
+    run_status(status);
   if (app.got_subcommand("inspect"))
     return report(run_inspect(inspect));
   if (app.got_subcommand("backup"))

@@ -16,5 +16,7 @@ inline constexpr int kExitInUse = 8;
 inline constexpr int kExitNoAnswer = 9;
 /// recover: nothing was done, because the operator did not confirm.
 inline constexpr int kExitNotConfirmed = 10;
+/// status: something in the cluster needs an operator.
+inline constexpr int kExitNeedsOperator = 11;
 
 }  // namespace kiwi
