@@ -17,7 +17,7 @@ packages=(
   libgtest-dev libgmock-dev googletest libbenchmark-dev
   clang-format clang-tidy clang flake8 mypy shellcheck
   redis-server redis-tools openssl python3 python3-redis python3-celery
-  prometheus-redis-exporter
+  prometheus-redis-exporter curl iproute2 python3-yaml
 )
 
 if [ "${1:-}" = --bench ]; then

@@ -96,6 +96,8 @@ TESTS = [
     Test("subproject", 300, in_quick=False),
     Test("lock_service_from_git", 3600, in_quick=False, full_only=True),
     Test("addresses", 400, in_quick=False, lane="waits"),
+    Test("cluster_status", 300, in_quick=False, lane="waits"),
+    Test("containers", 600, in_quick=False, lane="waits"),
     Test("rolling_restart", 120),
     Test("rolling_upgrade", 120),
     Test("lost_leadership", 180, in_quick=False, lane="waits"),
