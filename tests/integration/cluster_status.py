@@ -21,7 +21,8 @@ def status(port, *flags):
                           timeout=120, check=False)
     expect(done.stdout.isascii() and done.stdout, f"{done}")
     found = json.loads(done.stdout)
-    expect_equal((done.returncode, found["healthy"]), (NEEDS_OPERATOR, False) if found["problems"] else (0, True), found)
+    wanted = (NEEDS_OPERATOR, False) if found["problems"] else (0, True)
+    expect_equal((done.returncode, found["healthy"]), wanted, found)
     return found
 
 
@@ -47,11 +48,12 @@ def real_cluster(_options):
         rows = [line.split() for line in command("status", one.address).splitlines()]
         expect_equal(rows[0], "ID ADDRESS ROLE HEALTH LAG DISK FREE VERSION".split(), "the heading")
         for node, row in zip(cluster.nodes, rows[1:], strict=True):
-            expect_equal(row[:5] + row[-1:], [str(node.id), node.address, "leader" if node is leader else "follower", "ok",
-                                              "0", node.info("server")["kiwi_version"]], "a row")
+            role, version = "leader" if node is leader else "follower", node.info("server")["kiwi_version"]
+            expect_equal(row[:5] + row[-1:], [str(node.id), node.address, role, "ok", "0", version], "a row")
 
         other.pause()
-        expect("does not answer within 1000 ms" in wait_health(one, {**well, other.id: "missing"})["problems"][0], "why")
+        found = wait_health(one, {**well, other.id: "missing"})
+        expect("does not answer within 1000 ms" in found["problems"][0], found)
         expect("100 ms" in command("status", other.address, "--timeout-ms", 100, exit_code=NO_ANSWER), "a frozen node")
         other.kill9()
         other.extra += ["--disk-reserve", "1000000GiB"]
@@ -75,7 +77,8 @@ def access_and_outsiders(_options):
         expect("denies access" in command("status", node.address, exit_code=NO_ANSWER), "without the password")
         fresh = Node(2, cluster.folder)
         cluster.departed.append(fresh)
-        expect_equal(status(fresh.start().wait_port().redis_port)["problems"], ["node 2 belongs to no cluster yet"], "new")
+        fresh.start().wait_port()
+        expect_equal(status(fresh.redis_port)["problems"], ["node 2 belongs to no cluster yet"], "new")
         on_leader(cluster, "RAFT.NODE", "ADD", "3", f"127.0.0.1:{fresh.redis_port}@{free_port()}")
         found = wait_health(node, {1: "ok", 3: "missing"}, "--pass", "secret")
         expect("node 2 answers at its address" in found["problems"][0] and "CANCEL" in found["notes"][0], found)
@@ -95,8 +98,8 @@ def scripted(infos, members=None):
             listed = (members or {}).get(node, ports)
             return b"*%d\r\n" % len(listed) + b"".join(
                 resp.encode("id", n, "address", f"127.0.0.1:{ports[n]}@1", "role", "voter") for n in listed)
-        fields = {"raft_node_id": node, "raft_cluster_id": "c1", "raft_term": 2, "raft_leader": 1, "raft_role": "follower",
-                  "raft_commit_index": 9, "raft_applied_index": 9, **infos[node]}
+        fields = {"raft_node_id": node, "raft_cluster_id": "c1", "raft_term": 2, "raft_leader": 1,
+                  "raft_role": "follower", "raft_commit_index": 9, "raft_applied_index": 9, **infos[node]}
         text = "".join(f"{name}:{value() if callable(value) else value}\r\n" for name, value in fields.items())
         return resp.encode(text)[len(b"*1\r\n"):]
 
@@ -147,8 +150,9 @@ def each_finding(_options):
 def partial_knowledge(_options):
     with scripted({1: None, 2: {"raft_connected_peers": "1 33"}, 3: None}) as ports:
         found = status(ports[2])
-    expect_equal((found["leader"], health(found)), (1, {1: "ok", 2: "ok", 3: "missing"}), "a leader without a Redis port")
-    with scripted({1: leading(), 2: {}, 3: {"raft_term": 1, "raft_leader": 0}}, {1: [1, 2], 2: [1, 2], 3: [2, 3]}) as ports:
+    expect_equal((found["leader"], health(found)), (1, {1: "ok", 2: "ok", 3: "missing"}), "a leader without a port")
+    outdated = {"raft_term": 1, "raft_leader": 0}
+    with scripted({1: leading(), 2: {}, 3: outdated}, {1: [1, 2], 2: [1, 2], 3: [2, 3]}) as ports:
         found = status(ports[3])
     expect_equal((health(found), found["problems"]), ({1: "ok", 2: "ok"}, ["node 3 is no longer a member; stop it"]),
                  "through an outdated node")

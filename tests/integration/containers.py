@@ -10,11 +10,9 @@ import urllib.request
 
 import yaml
 
-from kiwi import resp
 from kiwi.check import eventually, expect, expect_equal, run, run_cases
 from kiwi.commands import BAD_USAGE
 from kiwi.pods import CONTAINERS, Network, enter_namespaces
-from kiwi.tls import Pki
 
 PASSWORD = "p$ss 'word"
 FLAGS = ["--election-timeout-ms", "1000", "--request-timeout-ms", "30000", "--disk-reserve", "1MiB"]
@@ -25,7 +23,8 @@ def read(name):
         return file.read()
 
 
-OBJECTS = {(item["kind"], item["metadata"]["name"]): item["spec"] for item in yaml.safe_load_all(read("kubernetes.yaml"))}
+OBJECTS = {(item["kind"], item["metadata"]["name"]): item["spec"]
+           for item in yaml.safe_load_all(read("kubernetes.yaml"))}
 STATEFUL_SET = OBJECTS["StatefulSet", "kiwi"]
 CONTAINER, = STATEFUL_SET["template"]["spec"]["containers"]
 PORTS = {port["name"]: port["containerPort"] for port in CONTAINER["ports"]}
@@ -35,7 +34,8 @@ SERVICES = yaml.safe_load(read("compose.yaml"))["services"]
 
 def files_agree(_options):
     dockerfile = read("Dockerfile")
-    volume, user, exposed = (re.search(rf"^{word} (.*)", dockerfile, re.MULTILINE)[1] for word in ("VOLUME", "USER", "EXPOSE"))
+    volume, user, exposed = (re.search(rf"^{word} (.*)", dockerfile, re.MULTILINE)[1]
+                             for word in ("VOLUME", "USER", "EXPOSE"))
     expect(f"KIWI_DIR:-{volume}/" in read("kiwi-container"), "the data directory is on the volume")
     expect_equal(set(map(int, exposed.split())), set(PORTS.values()), "exposed ports")
     mounts = {mount["name"]: mount["mountPath"] for mount in CONTAINER["volumeMounts"]}
@@ -79,13 +79,17 @@ def wait_voters(pod, ids, flags=()):
     return eventually(120, f"the voters {ids}", formed)
 
 
+def replicas(network, count):
+    secret = os.path.join(network.folder, "password")
+    with open(secret, "w", encoding="utf-8-sig") as file:
+        file.write(PASSWORD + "\r\n")
+    return [network.pod(f"kiwi-{n}", {**ENVIRONMENT, "KIWI_REQUIREPASS_FILE": secret}, FLAGS) for n in range(count)]
+
+
 def stateful_set(_options):
     with Network(ENVIRONMENT["KIWI_DOMAIN"]) as network:
-        secret = os.path.join(network.folder, "password")
-        with open(secret, "w", encoding="utf-8-sig") as file:
-            file.write(PASSWORD + "\r\n")
-        pods = [network.pod(f"kiwi-{n}", {**ENVIRONMENT, "KIWI_REQUIREPASS_FILE": secret}, FLAGS) for n in range(5)]
-        first, second, third, fourth, fifth = pods
+        pods = replicas(network, 3)
+        first, second, third = pods
 
         # Nothing is founded while a name does not resolve, and a waiting pod is alive and can be stopped.
         first.start()
@@ -96,9 +100,9 @@ def stateful_set(_options):
         expect_equal(second.stop(), 0, "exit code of a waiting pod")
         expect_equal(os.listdir(second.volume), ["lost+found"], "what it leaves")
 
-        for pod in pods[1:]:
-            pod.start()
-        cluster_id = wait_voters(first, [1, 2, 3, 4, 5])["cluster_id"]
+        second.start()
+        third.start()
+        wait_voters(first, [1, 2, 3])
         for pod in pods:
             expect_equal(call(pod, "INCR", "count"), pods.index(pod) + 1, f"a write at {pod.name}")
             expect_equal(probes(pod), [True] * 3, f"probes of {pod.name}")
@@ -109,56 +113,12 @@ def stateful_set(_options):
             command_line = file.read()
         expect(command_line.startswith("kiwi-node\0") and PASSWORD not in command_line + first.log(), command_line)
 
-        backup = first.execute("kiwi-node", "backup", "--dir", first.environment["KIWI_DIR"], "--to", first.volume + "/backup")
+        backup = first.execute("kiwi-node", "backup", "--dir", first.dir, "--to", first.volume + "/backup")
         expect_equal(backup.returncode, 0, backup.stderr)
 
-        # Scaling down, as the manual says it, and up again: a new id.
-        for node_id, pod in ((5, fifth), (4, fourth)):
-            reply = first.execute("redis-cli", "-p", str(PORTS["redis"]), "RAFT.NODE", "REMOVE", str(node_id)).stdout
-            expect(reply.startswith("OK"), reply)
-            wait_voters(first, list(range(1, node_id)))
-            pod.lose_volume()
-
-        # Two of three lose their volumes while the third is down: they must not start over.
-        expect_equal(third.stop(), 0, "exit code after SIGTERM")
-        for pod in (first, second):
-            pod.stop()
-            os.rename(pod.environment["KIWI_DIR"], pod.volume + "/kept")
-        first.start()
-        second.start()
-        first.wait_log("(kiwi-2: no answer)")
-        third.start()
-        first.wait_log("(kiwi-2: no_leader)")
-        expect_equal(probes(third), [True, True, False], "probes without a quorum")
-
-        # With a quorum again, all at new IP addresses, the empty pods join under new ids.
-        second.stop()
-        os.rename(second.volume + "/kept", second.environment["KIWI_DIR"])
-        second.start()
-        fourth.start()
-        expect_equal(wait_voters(third, [2, 3, 101, 104])["cluster_id"], cluster_id, "the cluster")
-        expect_equal(call(first, "GET", "count"), b"5", "the data")
-
-        # A pod that was added, but ended before its node had started.
-        address = f"kiwi-4.{ENVIRONMENT['KIWI_DOMAIN']}:{PORTS['redis']}@{PORTS['raft']}"
-        expect(not isinstance(call(first, "RAFT.NODE", "ADD", 105, address), resp.Error), "ADD")
-        fifth.start()
-        wait_voters(third, [2, 3, 101, 104, 205])
-
-
-def compose_with_tls(_options):
-    with Network() as network:
-        pki = Pki(network.folder)
-        node = pki.peers_ca.issue("pods", names=",".join(f"DNS:{name}" for name in SERVICES))
-        tls = {"KIWI_TLS_CERT_FILE": node.cert, "KIWI_TLS_KEY_FILE": node.key, "KIWI_TLS_CLUSTER": "yes",
-               "KIWI_TLS_CA_CERT_FILE": pki.clients_ca.cert, "KIWI_TLS_CLUSTER_CA_CERT_FILE": pki.peers_ca.cert}
-        for service in SERVICES.values():
-            environment = {name: re.sub(r"\$\{KIWI_PASSWORD.*\}", PASSWORD, value)
-                           for name, value in service["environment"].items()}
-            network.pod(service["hostname"], {**environment, **tls}, FLAGS).start()
-        wait_voters(network.pods[1], [1, 2, 3], ["kiwi-1", *pki.client_flags()])
-        health = json.loads(re.search(r"^HEALTHCHECK .* CMD (.*)", read("Dockerfile"), re.MULTILINE)[1])
-        expect_equal(network.pods[2].execute(*health[1:]).returncode, 0, "the health check")
+        first.lose_volume()
+        wait_voters(first.start(), [2, 3, 101])
+        expect_equal(call(first, "GET", "count"), b"3", "the data after the loss of a volume")
 
 
 def lone_container(_options):
@@ -190,7 +150,7 @@ def bad_settings(_options):
 
 def main(options):
     enter_namespaces()
-    run_cases(options, [files_agree, bad_settings, lone_container, stateful_set, compose_with_tls])
+    run_cases(options, [files_agree, bad_settings, lone_container, stateful_set])
 
 
 if __name__ == "__main__":

@@ -46,11 +46,13 @@ def flags_of(*subcommand):
 def flags_are_documented(_options):
     documented = {name for name in named_in_column(read("docs/configuration.md"), 1) if name.startswith("--")}
     expect_equal(flags_of() ^ documented, set(), "flags in only one of --help and docs/configuration.md")
-    documented = set(re.findall(r"`(--[\w-]+)", read("docs/recovery.md"))) | {"--help"}
     subcommands = re.findall(r"^  kiwi-node (\w+)", command("--help"), re.MULTILINE)
     expect("backup" in subcommands, f"subcommands: {subcommands}")
     for subcommand in subcommands:
-        expect_equal(flags_of(subcommand) - documented, set(), f"flags of {subcommand} not in docs/recovery.md")
+        pages = [read(page) for page in glob.glob("docs/*.md", root_dir=ROOT)]
+        text = read("docs/recovery.md") + "".join(page for page in pages if f"kiwi-node {subcommand}" in page)
+        documented = set(re.findall(r"`(--[\w-]+)", text)) | {"--help"}
+        expect_equal(flags_of(subcommand) - documented, set(), f"flags of {subcommand} not on a page about it")
 
 
 def info_fields_are_documented(_options):

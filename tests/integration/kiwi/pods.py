@@ -57,8 +57,9 @@ class Pod:
         self.name = name
         self.flags = list(flags)
         self.volume = os.path.join(network.folder, name)
-        self.environment = {"PATH": f"{os.path.dirname(kiwi_node())}:{os.environ['PATH']}",
-                            "KIWI_DIR": os.path.join(self.volume, "node"), **environment}
+        self.dir = os.path.join(self.volume, "node")
+        self.environment = {"PATH": f"{os.path.dirname(kiwi_node())}:{os.environ['PATH']}", "KIWI_DIR": self.dir,
+                            **environment}
         self.process = None
         self.ip = None
         os.makedirs(os.path.join(self.volume, "lost+found"))
@@ -86,14 +87,14 @@ class Pod:
 
     def lose_volume(self):
         self.stop(signal.SIGKILL)
-        shutil.rmtree(self.environment["KIWI_DIR"])
+        shutil.rmtree(self.dir)
 
     def execute(self, *command):
         return subprocess.run(["nsenter", "--target", str(self.process.pid), "--net", "--uts", ENTRY_POINT, *command],
                               env=self.environment, capture_output=True, text=True, timeout=60, check=False)
 
-    def connect(self, port, password, tls=None):
-        connection = Connection(port, host=self.ip, timeout=30.0, tls=tls)
+    def connect(self, port, password):
+        connection = Connection(port, host=self.ip, timeout=30.0)
         connection.call("AUTH", password)
         return connection
 
