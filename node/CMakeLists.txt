@@ -1,6 +1,15 @@
+# The commit has a file of its own, so that a new one compiles nothing else.
+set(commit ${CMAKE_CURRENT_BINARY_DIR}/source_commit.cpp)
+add_custom_target(kiwi_write_commit BYPRODUCTS ${commit} VERBATIM COMMENT "Looking up the commit"
+  COMMAND ${CMAKE_COMMAND} -D SOURCE=${PROJECT_SOURCE_DIR} -D OUTPUT=${commit} -P ${PROJECT_SOURCE_DIR}/cmake/write_commit.cmake)
+kiwi_library(node_version SOURCES version.cpp ${commit} LINK kiwi::messages)
+add_dependencies(kiwi_node_version kiwi_write_commit)
+set_target_properties(kiwi_node_version PROPERTIES UNITY_BUILD OFF)
+target_compile_definitions(kiwi_node_version PRIVATE KIWI_VERSION="${PROJECT_VERSION}")
+
 kiwi_library(node_options SOURCES config_file.cpp flag_values.cpp help_format.cpp options.cpp password_flags.cpp settings.cpp
   http_flags.cpp instrument_flags.cpp tls_flags.cpp
-  LINK kiwi::embedding_base CLI11::CLI11)
+  LINK kiwi::embedding_base kiwi::node_version CLI11::CLI11)
 kiwi_library(node_log SOURCES node_log.cpp os/log_output.cpp os/standard_streams.cpp repeat_limit.cpp
   LINK kiwi::messages spdlog::spdlog)
 find_package(nlohmann_json 3.11 REQUIRED)
@@ -21,8 +30,8 @@ kiwi_library(node_commands
     commands/status/survey.cpp
     commands/stopped_directory.cpp
   LINK kiwi::node_options kiwi::actors kiwi::statemachine nlohmann_json::nlohmann_json)
+find_package(Systemd REQUIRED)
 kiwi_program(kiwi-node
-  SOURCES main.cpp os/background.cpp os/descriptors.cpp os/heap.cpp run_node.cpp version.cpp
-  LINK kiwi::node_commands kiwi::node_log kiwi::node_options kiwi::embedding)
-target_compile_definitions(kiwi-node PRIVATE KIWI_VERSION="${PROJECT_VERSION}")
+  SOURCES main.cpp os/background.cpp os/descriptors.cpp os/heap.cpp run_node.cpp
+  LINK kiwi::node_commands kiwi::node_log kiwi::node_options kiwi::embedding Systemd::systemd)
 add_subdirectory(fault)

@@ -4,6 +4,7 @@
 
 #include <pthread.h>
 #include <spdlog/spdlog.h>
+#include <systemd/sd-daemon.h>
 #include <unistd.h>
 
 #include <caf/all.hpp>
@@ -12,6 +13,7 @@
 #include <chrono>
 #include <csignal>
 #include <ctime>
+#include <system_error>
 #include <utility>
 
 #include "actors/lifecycle/replica_network.hpp"
@@ -126,11 +128,21 @@ int report_unusable_directory(const caf::error& reason, const std::string& dir, 
                                                                       : kExitBadDataDirectory;
 }
 
+/// Does nothing unless a service manager has set NOTIFY_SOCKET.
+void notify_service_manager(const char* state, spdlog::logger& log) {
+  if (const int result = ::sd_notify(0, state); result < 0)
+    log.warn("event=notify_failed state=\"{}\" cause=\"{}\"", state,
+             std::generic_category().message(-result));
+}
+
 /// Handles the signals until the node has ended, and says why it did.
 caf::error wait_for_end(const Node& node, const ProgramOptions& o, NodeLog& node_log,
                         const sigset_t& signals) {
   const auto& log = node_log.logger();
   node.actor()->attach_functor([] { ::kill(::getpid(), SIGUSR1); });
+  // The data and the ports are open. To wait for a leader would block the start of a cluster's first member,
+  // and of a node that awaits JOIN.
+  notify_service_manager("READY=1", *log);
   TrimPace trim_pace;
   for (bool stopping = false;;) {
     constexpr timespec kLookAround{10, 0};
@@ -156,6 +168,7 @@ caf::error wait_for_end(const Node& node, const ProgramOptions& o, NodeLog& node
     } else {
       log->info("event=signal signal={} action=\"stop in order\"", signal);
       node.begin_stop();
+      notify_service_manager("STOPPING=1", *log);
     }
   }
 }

@@ -4,7 +4,11 @@
 
 namespace kiwi {
 
-/// "kiwi-node 0.1.0 (...)" with a line break.
+/// What --version prints: "kiwi-node 0.1.0 (...)", then lines of "name: value".
 std::string version_text();
+
+/// The git commit of the source tree, with "-dirty" if tracked files differ from it, or "unknown".
+/// cmake/write_commit.cmake defines it.
+const char* source_commit();
 
 }  // namespace kiwi

@@ -4,7 +4,8 @@
 #
 #   scripts/deps.sh            install what is missing
 #   scripts/deps.sh --bench    those of scripts/bench.sh, too
-#   scripts/deps.sh --clients  the clients, job queues, Prometheus and Chromium of the full test suite, too
+#   scripts/deps.sh --package  those of scripts/package.sh, too
+#   scripts/deps.sh --clients  the clients, job queues, Prometheus, Chromium and Debian tools of the full test suite, too
 #   scripts/deps.sh --list     print the package names
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -13,7 +14,7 @@ packages=(
   libcaf-dev librocksdb-dev libcereal-dev libspdlog-dev libfmt-dev
   libcli11-dev libexpected-dev libxxhash-dev liblz4-dev liblzf-dev libisal-dev libsleef-dev nlohmann-json3-dev
   liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libssl-dev libcpp-httplib-dev
-  libmicrohttpd-dev prometheus-cpp-dev google-perftools
+  libmicrohttpd-dev prometheus-cpp-dev google-perftools libsystemd-dev
   libgtest-dev libgmock-dev googletest libbenchmark-dev
   clang-format clang-tidy clang flake8 mypy shellcheck
   redis-server redis-tools openssl python3 python3-redis python3-celery
@@ -24,7 +25,12 @@ if [ "${1:-}" = --bench ]; then
   packages+=(etcd-server etcd-client nghttp2-client python3-matplotlib)
   shift
 fi
+if [ "${1:-}" = --package ]; then
+  packages+=(debhelper)
+  shift
+fi
 if [ "${1:-}" = --clients ]; then
+  packages+=(debhelper lintian debootstrap systemd-container)
   packages+=(python3-rq ruby-redis ruby-sidekiq php-cli php-redis)
   packages+=(prometheus chromium chromium-driver python3-selenium)
   # The tests fetch their JavaScript packages. Debian's npm conflicts with a Node.js that brings its own.
@@ -35,7 +41,7 @@ if [ "${1:-}" = --list ]; then
   printf '%s\n' "${packages[@]}"
   exit 0
 fi
-[ $# -eq 0 ] || fail "unknown argument '$1' (known: --bench, --clients, --list)"
+[ $# -eq 0 ] || fail "unknown argument '$1' (known: --bench, --package, --clients, --list)"
 command -v apt-get >/dev/null || fail "this script installs with apt-get; elsewhere, see 'scripts/deps.sh --list'"
 
 missing=()

@@ -6,6 +6,4 @@ kiwi_test(node_test
     os/heap_gauge_test.cpp
     os/trim_pace_test.cpp
     repeat_limit_test.cpp
-    ${PROJECT_SOURCE_DIR}/node/version.cpp
   LINK kiwi::node_log kiwi::node_options)
-target_compile_definitions(node_test PRIVATE KIWI_VERSION="${PROJECT_VERSION}")
