@@ -1,4 +1,8 @@
-# cmake --install: bin/kiwi-node, the libraries, and the package that find_package(kiwi) finds.
+# cmake --install, in three components. scripts/package.sh makes a Debian package of each.
+#
+#   server   bin/kiwi-node with its unit, man page, completion, example config, alert rules and manual
+#   dev      the libraries, and the package that find_package(kiwi) finds
+#   lab      kiwi-fault and its scenarios; only with --component lab
 #
 #   include/kiwi/            the public face, #include <kiwi/...>
 #   include/kiwi/internal/   the headers it stands on, by their paths in this tree; for kiwi::kiwi and the parts
@@ -7,12 +11,34 @@
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
+if(KIWI_BUILD_PROGRAMS)
+  # Debian's package "kiwi" is another program, so no folder in share/ has that name.
+  set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME server)
+  install(TARGETS kiwi-node)
+  install(FILES packaging/kiwi.conf monitoring/alerts.yml monitoring/dashboard.json
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/kiwi-server)
+  install(FILES packaging/completion.bash RENAME kiwi-node
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
+  install(FILES README.md DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/kiwi-server)
+  install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/kiwi-server)
+  configure_file(${CMAKE_CURRENT_LIST_DIR}/install_generated.cmake.in install_generated.cmake @ONLY)
+  install(CODE "set(kiwi_node \"$<TARGET_FILE:kiwi-node>\")")
+  install(SCRIPT ${PROJECT_BINARY_DIR}/install_generated.cmake)
+
+  # kiwi-fault looks for kiwi-node-fault beside itself, and that does not belong on anybody's PATH.
+  set(lab COMPONENT lab EXCLUDE_FROM_ALL)
+  install(TARGETS kiwi-fault kiwi-node-fault DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/kiwi-lab ${lab})
+  install(DIRECTORY tests/scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/kiwi-lab ${lab})
+  install(FILES packaging/kiwi-fault.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 ${lab})
+endif()
+
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME dev)
+
 set(KIWI_PARTS messages raft storage statemachine server actors)
 set(KIWI_PART_TARGETS ${KIWI_PARTS})
 list(TRANSFORM KIWI_PART_TARGETS PREPEND kiwi_)
 install(TARGETS kiwi kiwi_embedding kiwi_embedding_base kiwi_http kiwi_otlp_exporter ${KIWI_PART_TARGETS} EXPORT kiwiTargets)
 if(KIWI_BUILD_PROGRAMS)
-  install(TARGETS kiwi-node)
   install(TARGETS kiwi_conformance kiwi_simulator kiwi_storage_testing EXPORT kiwiTargets)
 endif()
 

@@ -119,6 +119,7 @@ function(kiwi_program name)
   cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   kiwi_link_program(${name} "${ARG_LINK}")
+  target_link_options(${name} PRIVATE LINKER:-z,relro,-z,now)
   kiwi_settings(${name})
 endfunction()
 

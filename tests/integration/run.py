@@ -94,6 +94,8 @@ TESTS = [
     Test("members_stock_client", 120),
     Test("mixed_cluster", 300, in_quick=False, lane="waits"),
     Test("subproject", 300, in_quick=False),
+    Test("service", 300, in_quick=False),
+    Test("debian_packages", 3600, in_quick=False, full_only=True),
     Test("lock_service_from_git", 3600, in_quick=False, full_only=True),
     Test("addresses", 400, in_quick=False, lane="waits"),
     Test("cluster_status", 300, in_quick=False, lane="waits"),
