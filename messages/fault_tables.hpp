@@ -102,6 +102,7 @@ struct MutantRow {
   X(script_half_applied,         "K100", "an entry that runs over its budget keeps what it has changed")                    \
   X(popped_after_timeout,        "K101", "a blocked client's timeout does not await the pop that is in flight")             \
   X(apply_ignores_user,          "K102", "an entry runs without the permissions of its user being checked")                 \
+  X(import_ignores_position,     "K110", "a batch of an import that was sent twice is executed twice")                      \
   X(always_wrong,                "K19", "the canary: every 50th answer to a read of a string is another one")
 
 struct MarkRow {

@@ -116,6 +116,7 @@ kiwi_library(statemachine
     commands/dump/rdb_io.cpp
     commands/dump/read_stream.cpp
     commands/dump/read_value.cpp
+    commands/dump/restore_value.cpp
     commands/dump/write_stream.cpp
     commands/dump/write_value.cpp
     commands/keys/databases.cpp
@@ -144,6 +145,7 @@ kiwi_library(statemachine
     redis/redis_machine_snapshots.cpp
     redis/redis_machine_write.cpp
     transaction/transaction.cpp
+    commands/import.cpp
   LINK kiwi::messages kiwi::storage RocksDB::rocksdb-shared ISAL::isal LZ4::lz4 LZF::lzf SLEEF::sleef OpenSSL::Crypto)
 # Lua's behaviour is part of the format, so it lies in the library itself.
 include(KiwiLua)

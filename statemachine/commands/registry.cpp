@@ -66,6 +66,7 @@ std::vector<CommandSpec> declared_commands() {
       {dump_commands(), kFeatureLevel3},
       {sort_commands(), kFeatureLevel3},
       {memory_commands(), kFeatureLevel3},
+      {import_commands(), kFeatureLevel3},
   };
   std::vector<CommandSpec> all;
   for (const auto& group : groups)
@@ -154,6 +155,7 @@ std::span<const CommandSpec> subcommands_of(std::string_view container) {
       {"cluster", command_rows::kClusterSubcommands},
       {"command", command_rows::kCommandSubcommands},
       {"config", command_rows::kConfigSubcommands},
+      {"import", import_subcommands()},
       {"latency", command_rows::kLatencySubcommands},
       {"slowlog", command_rows::kSlowlogSubcommands},
       {"memory", memory_subcommands()},

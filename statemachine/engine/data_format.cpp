@@ -180,7 +180,7 @@ bool decode_record(std::string_view value, Meta& meta, std::string_view& payload
 }
 
 std::string encode_state(const SystemState& state) {
-  const bool is_short = has_only_first_database(state);
+  const bool is_short = has_only_first_database(state) && state.expiry_held_until_ms == 0;
   std::string out(1, is_short ? kStateFormat : kStateWithDatabases);
   auto add = [&](std::uint64_t x) {
     char le[8];
@@ -203,12 +203,15 @@ std::string encode_state(const SystemState& state) {
     add(keyspace.keys);
     add(keyspace.keys_with_expiry);
   }
+  if (state.expiry_held_until_ms != 0)
+    add(state.expiry_held_until_ms);
   return out;
 }
 
 std::optional<SystemState> decode_state(std::string_view value) {
   const bool is_short = value.size() == kStateBytes;
-  if ((!is_short && value.size() != kStateBytes + 8 + Databases().size() * 3 * 8) ||
+  constexpr auto kLongBytes = kStateBytes + 8 + Databases().size() * 3 * 8;
+  if ((!is_short && value.size() != kLongBytes && value.size() != kLongBytes + 8) ||
       value[0] != (is_short ? kStateFormat : kStateWithDatabases))
     return std::nullopt;
   std::size_t at = 1;
@@ -231,6 +234,8 @@ std::optional<SystemState> decode_state(std::string_view value) {
     return state;
   state.keyspace_events = take();
   for (auto& keyspace : state.databases) keyspace = {take(), take(), take()};
+  if (at < value.size())
+    state.expiry_held_until_ms = take();
   return state;
 }
 

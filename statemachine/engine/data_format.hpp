@@ -25,7 +25,8 @@
 //   state:   u8 1 or 2 | le64 each of: applied term, applied index, clock_ms, membership term,
 //            membership index, keys, keys_with_expiry, next_version
 //            with 2, le64 keyspace_events, and for each database: le64 each of keyspace, keys,
-//            keys_with_expiry 1 stands for: database n is keyspace n, and all keys are in database 0
+//            keys_with_expiry; and then, unless it is 0, le64 expiry_held_until_ms
+//            1 stands for: database n is keyspace n, and all keys are in database 0
 //
 // hash is XXH3-64 of the key's bytes, without a seed. Rows in hash order make a SCAN cursor a plain integer
 // that means the same on every node: the upper kCursorBits bits of the next hash. 48 bits stay below 2^53, so
@@ -130,6 +131,15 @@ struct SystemState {
   std::uint64_t next_version = 1;
   std::uint64_t keyspace_events = 0;  // transaction/key_event.hpp
   Databases databases = initial_databases();
+  std::uint64_t expiry_held_until_ms = 0;  // no key expires earlier: see Transaction::hold_expiry()
+
+  /// When a key with this expiry time is gone. 0: never.
+  std::uint64_t gone_at_ms(std::uint64_t expire_at_ms) const {
+    return expire_at_ms == 0 || expire_at_ms > expiry_held_until_ms ? expire_at_ms : expiry_held_until_ms;
+  }
+  bool has_expired(std::uint64_t expire_at_ms, std::uint64_t now_ms) const {
+    return expire_at_ms != 0 && gone_at_ms(expire_at_ms) <= now_ms;
+  }
 };
 
 std::uint64_t key_hash(std::string_view key);

@@ -180,7 +180,7 @@ Overlay::Replaced Overlay::put(std::uint8_t database, std::string_view key, cons
   for (auto* expiring : {&keyspace.keys_with_expiry, &state_.keys_with_expiry})
     *expiring = *expiring + (own.meta.expire_at_ms != 0 ? 1 : 0) - (deadline_of(s) != 0 ? 1 : 0);
   assign(entry, &own);
-  if (own.meta.expire_at_ms != 0 && own.meta.expire_at_ms <= state_.clock_ms)
+  if (state_.has_expired(own.meta.expire_at_ms, state_.clock_ms))
     remove(keyspace, entry, Pages::drop);
   return replaced;
 }
@@ -333,13 +333,13 @@ std::pair<std::uint8_t, std::uint64_t> Overlay::next_to_expire() {
   return next;
 }
 
-std::uint64_t Overlay::first_deadline() { return next_to_expire().second; }
+std::uint64_t Overlay::first_deadline() { return state_.gone_at_ms(next_to_expire().second); }
 
 std::uint64_t Overlay::remove_expired(std::uint64_t limit, const OnExpired& tell) {
   std::uint64_t removed = 0;
   for (; removed < limit; ++removed) {
     const auto [database, first] = next_to_expire();
-    if (first == 0 || first > state_.clock_ms)
+    if (!state_.has_expired(first, state_.clock_ms))
       break;
     require_disk();
     auto& keyspace = state_.databases[database];

@@ -88,6 +88,7 @@ class Overlay {
   void erase_all();
 
   void set_keyspace_events(std::uint64_t classes) { state_.keyspace_events = classes; }
+  void hold_expiry(std::uint64_t until_ms) { state_.expiry_held_until_ms = until_ms; }
 
   // --- Pages
   std::uint64_t new_version() { return state_.next_version++; }

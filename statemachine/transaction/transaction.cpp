@@ -128,10 +128,22 @@ void Transaction::walk(std::uint64_t from_hash, const Visitor& visit) {
   });
 }
 
+bool Transaction::has_expired(std::uint64_t expire_at_ms) const {
+  return rows_.state().has_expired(expire_at_ms, terms_.now_ms);
+}
+
+bool Transaction::hold_expiry(std::uint64_t until_ms) {
+  require_entry();
+  if (until_ms != 0 && has_expired(rows_.first_deadline()))
+    return false;
+  rows_.hold_expiry(until_ms);
+  return true;
+}
+
 bool Transaction::alive(const Meta& found) {
-  if (found.expire_at_ms == 0 || found.expire_at_ms > terms_.now_ms)
+  if (!has_expired(found.expire_at_ms))
     return true;
-  if (found.expire_at_ms > rows_.state().clock_ms)
+  if (!rows_.state().has_expired(found.expire_at_ms, rows_.state().clock_ms))
     needs_tick_ms_ = terms_.now_ms;
   return false;
 }
@@ -170,8 +182,7 @@ void Transaction::put_in(std::uint8_t to_database, std::string_view key, const R
     signal(to_database, key, ready);
   else if (replaced.stored && replaced.stored->type == ValueType::stream)
     signal(to_database, key, ReadyKey::kEverybody);
-  note_change(to_database, key, replaced.stored,
-              record.meta.expire_at_ms == 0 || record.meta.expire_at_ms > now_ms(), !replaced.own_bytes);
+  note_change(to_database, key, replaced.stored, !has_expired(record.meta.expire_at_ms), !replaced.own_bytes);
 }
 
 void Transaction::put(std::string_view key, const Record& record) {

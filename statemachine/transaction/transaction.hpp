@@ -88,6 +88,14 @@ class Transaction {
   Budget& budget() { return budget_; }
   Access* access() const { return terms_.access; }
 
+  // --- Expiry
+  /// Whether a key with this expiry time (0: none) is gone by now.
+  bool has_expired(std::uint64_t expire_at_ms) const;
+  /// No key expires before `until_ms`, as on a replica of Redis, where only the primary removes keys. 0 ends
+  /// that. False, and no effect: an expired key is still stored, and would come back.
+  bool hold_expiry(std::uint64_t until_ms);
+  bool is_expiry_held() const { return !has_expired(1); }
+
   // --- Databases. The calls below are about the selected one.
   std::uint8_t database() const { return terms_.database; }
   void select(std::uint8_t database) { terms_.database = database; }

@@ -51,5 +51,7 @@ std::span<const CommandSpec> script_commands();
 std::span<const CommandSpec> script_subcommands();
 std::span<const CommandSpec> function_commands();
 std::span<const CommandSpec> function_subcommands();
+std::span<const CommandSpec> import_commands();
+std::span<const CommandSpec> import_subcommands();
 
 }  // namespace kiwi

@@ -68,12 +68,12 @@ Reply restore(Transaction& tx, const RedisCommand& command) {
     return errors::invalid_expire("restore");
   try {
     const auto type = static_cast<rdb::Type>(in.byte());
-    rdb::read_value(in, type, tx, key, expire_at_ms);
+    rdb::restore_value(in, type, tx, key, expire_at_ms);
     rdb::require(in.left() == 0, "bytes follow the value");
   } catch (const rdb::Malformed& malformed) {
     fail(std::string("ERR Bad data format: ") + malformed.reason);
   }
-  if (expire_at_ms == 0 || expire_at_ms > tx.now_ms())
+  if (!tx.has_expired(expire_at_ms))
     tx.notify(EventClass::generic, "restore", key);
   return Reply::ok();
 }

@@ -25,7 +25,8 @@ class Unpacked {
   explicit Unpacked(WorkingMemory& memory) : memory_(memory) {}
 
   void add(std::string_view text) {
-    require(text.size() <= kMaxBulkBytes, "an element is longer than 32 MiB");
+    if (text.size() > kMaxBulkBytes)
+      throw Unsupported("an element is longer than 32 MiB");
     memory_.hold(kUnpackedBytes + text.size());
     memory_.budget().work(kUnpackSteps + text.size() / kBytesPerStep);
     elements.emplace_back(text);

@@ -4,12 +4,16 @@
 //
 //   payload:  content | le16 RDB version | le64 CRC-64/Jones of all before it
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "statemachine/commands/dump/rdb_io.hpp"
 
 namespace kiwi::rdb {
+
+/// CRC-64/Jones of bytes that follow others, whose checksum is `before`.
+std::uint64_t checksum(std::string_view bytes, std::uint64_t before = 0);
 
 /// `out` has the content.
 std::string finish_payload(Writer& out);

@@ -31,7 +31,9 @@ std::uint64_t Reader::length_from(std::uint64_t first) {
 }
 
 void Reader::admit(std::uint64_t bytes, std::uint64_t most, WorkingMemory& memory) {
-  require(bytes <= most, "a string is too long");
+  if (bytes > most)
+    throw Unsupported(most == kMaxBulkBytes ? "a string is too long: the limit is 32 MiB"
+                                            : "a string of packed elements is too long");
   memory.hold(bytes);
   budget_.work_on_bytes(bytes);
 }
@@ -41,16 +43,18 @@ std::string Reader::string_up_to(std::uint64_t most, WorkingMemory& memory) {
   if (first >= kFirstIntegerString && first < kLzfString)
     return decimal(std::size_t{1} << (first - kFirstIntegerString));
   if (first != kLzfString) {
-    const auto text = take(length_from(first));
-    admit(text.size(), most, memory);
-    return std::string(text);
+    const auto bytes = length_from(first);
+    expect(bytes);
+    admit(bytes, most, memory);
+    return std::string(take(bytes));
   }
   const auto compressed_bytes = length();
   const auto bytes = length();
-  const auto compressed = take(compressed_bytes);
-  require(bytes != 0 && bytes <= compressed.size() * kMostLzfRatio && compressed.size() <= 2 * bytes,
+  expect(compressed_bytes);
+  require(bytes != 0 && (bytes - 1) / kMostLzfRatio < compressed_bytes && (compressed_bytes - 1) / 2 < bytes,
           "a compressed string has a wrong length");
   admit(bytes, most, memory);
+  const auto compressed = take(compressed_bytes);
   budget_.work(bytes / kLzfBytesPerStep);
   std::string text(bytes, '\0');
   require(lzf_decompress(compressed.data(), static_cast<unsigned>(compressed.size()), text.data(),

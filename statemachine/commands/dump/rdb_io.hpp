@@ -38,12 +38,15 @@ enum class Type : std::uint8_t {
   stream_2 = 19,
   set_listpack = 20,  // this and the next came with version 11
   stream_3 = 21,
+  stream_4 = 26,  // Redis 8.6
+  stream_5 = 27,  // Redis 8.8
 };
 
 /// Throws Malformed and OverBudget. `bytes` and `budget` must outlive it.
 class Reader : public ByteReader {
  public:
   Reader(std::string_view bytes, Budget& budget) : ByteReader(bytes), budget_(budget) {}
+  Reader(ByteSource& source, Budget& budget) : ByteReader(source), budget_(budget) {}
 
   std::uint64_t length() { return length_from(byte()); }
   /// At most as long as an argument of a command.

@@ -21,6 +21,6 @@ void write_value(Transaction& tx, std::string_view key, ValueType type, Writer& 
 /// Reads a value, and replaces with it whatever `key` holds. `type` may be any byte. With an expiry time that
 /// has passed (0: none) the value is only checked, and the key is removed. After Malformed the caller must
 /// fail its command, so that what was built is undone.
-void read_value(Reader& in, Type type, Transaction& tx, std::string_view key, std::uint64_t expire_at_ms);
+void restore_value(Reader& in, Type type, Transaction& tx, std::string_view key, std::uint64_t expire_at_ms);
 
 }  // namespace kiwi::rdb

@@ -1,18 +1,15 @@
-#include <algorithm>
 #include <limits>
+#include <optional>
 #include <span>
 
 #include "messages/limits.hpp"
 #include "statemachine/commands/common/text.hpp"
 #include "statemachine/commands/dump/rdb_stream.hpp"
+#include "statemachine/commands/dump/read_value.hpp"
 #include "statemachine/commands/streams/read_progress.hpp"
-#include "statemachine/types/stream_group.hpp"
 
 namespace kiwi::rdb {
 namespace {
-
-/// What the budget charges for an Unowned in a vector that grows.
-constexpr std::uint64_t kUnownedBytes = 64;
 
 /// Goes through the elements of a node's listpack.
 class NodeElements {
@@ -39,21 +36,17 @@ class NodeElements {
 
 class StreamLoader {
  public:
-  StreamLoader(Reader& in, Type type, Collection& collection) : in_(in), type_(type), stream_(collection) {}
+  StreamLoader(Reader& in, Type type, ValueSink& sink) : in_(in), type_(type), sink_(sink) {}
 
   void load() {
     for (auto nodes = in_.length(); nodes > 0; --nodes) read_node();
     read_history();
     for (auto groups = in_.length(); groups > 0; --groups) read_group();
+    if (type_ >= Type::stream_4)
+      read_idempotence();
   }
 
  private:
-  /// Pending in a group, before the consumers tell whose it is.
-  struct Unowned {
-    StreamId id;
-    Delivery delivery;
-  };
-
   StreamId read_id() { return {in_.length(), in_.length()}; }
   StreamId read_raw_id() { return StreamId::from_bytes(in_.take(StreamId::kBytes)); }
   std::uint64_t read_time() {
@@ -72,11 +65,10 @@ class StreamLoader {
     const auto deleted = node.number();
     const auto common = node.take(node.number());
     require(node.number() == 0, "a node of a stream has a wrong header");
-    const auto size_before = stream_.size();
+    const auto size_before = size_;
     std::uint64_t all = 0;
     for (; node.left() > 0; ++all) read_entry(node, StreamId::from_bytes(base), common);
-    require(live == stream_.size() - size_before && deleted == all - live,
-            "a node of a stream has wrong counts");
+    require(live == size_ - size_before && deleted == all - live, "a node of a stream has wrong counts");
   }
 
   void read_entry(NodeElements& node, StreamId base, std::span<const std::string> common) {
@@ -91,6 +83,8 @@ class StreamLoader {
       return;
     require(id > top_id_, "the IDs of a stream are out of order");
     top_id_ = id;
+    if (size_++ == 0)
+      first_id_ = id;
     std::vector<std::string_view> pairs;
     for (std::size_t i = 0; i < own.size(); ++i) {
       if (has_common)
@@ -98,72 +92,88 @@ class StreamLoader {
       pairs.emplace_back(own[i]);
     }
     require_addable(pairs);
-    stream_.put(id, pairs);
+    sink_.entry(id, pairs);
   }
 
   /// No entry is larger than an XADD can make it.
   static void require_addable(std::span<const std::string_view> pairs) {
     std::uint64_t bytes = 0;
     for (const auto text : pairs) bytes += text.size();
-    require(pairs.size() <= kMaxArguments && bytes <= kMaxRequestBytes, "an entry of a stream is too large");
+    if (pairs.size() > kMaxArguments || bytes > kMaxRequestBytes)
+      throw Unsupported("an entry of a stream is too large");
   }
 
   void read_history() {
-    require(in_.length() == stream_.size(), "a stream has a wrong length");
-    StreamHistory history{read_id(), {}, stream_.size()};
+    require(in_.length() == size_, "a stream has a wrong length");
+    history_ = {read_id(), {}, size_};
     if (type_ != Type::stream) {
       read_id();  // of the first entry, which tells it itself
-      history.max_deleted_id = read_id();
-      history.entries_added = in_.length();
+      history_.max_deleted_id = read_id();
+      history_.entries_added = in_.length();
     }
-    require(history.last_id >= top_id_, "a stream has an entry after its last ID");
-    require(history.entries_added >= stream_.size(), "a stream has more entries than were added");
-    stream_.set_history(history);
+    require(history_.last_id >= top_id_, "a stream has an entry after its last ID");
+    require(history_.entries_added >= size_, "a stream has more entries than were added");
+    sink_.history(history_.last_id, history_.max_deleted_id, history_.entries_added);
   }
 
   void read_group() {
     const auto name = in_.string();
     const auto last_id = read_id();
-    const auto entries_read =
-        type_ == Type::stream ? streams::ReadProgress(stream_).added_up_to(last_id) : in_.length();
-    auto group = StreamGroup::create(stream_, name, {last_id, entries_read});
-    if (!group)
-      throw Malformed("a stream has a group twice");
-    WorkingMemory memory(in_.budget());
-    std::vector<Unowned> pending;
-    for (auto count = in_.length(); count > 0; --count) {
-      const Unowned entry{read_raw_id(), {read_time(), in_.length()}};
-      require(pending.empty() || pending.back().id < entry.id, "pending entries are out of order");
-      memory.hold(kUnownedBytes);
-      pending.push_back(entry);
-    }
-    for (auto count = in_.length(); count > 0; --count) read_consumer(*group, pending);
-    require(group->pending_count() == pending.size(), "a pending entry has no consumer");
+    const streams::ReadProgress progress(history_, size_, first_id_);
+    sink_.group(name, last_id, type_ == Type::stream ? progress.added_up_to(last_id) : in_.length());
+    const auto pending = in_.length();
+    read_pending(pending);
+    std::uint64_t owned = 0;
+    for (auto count = in_.length(); count > 0; --count) owned += read_consumer();
+    if (type_ >= Type::stream_5 && in_.length() != 0)
+      throw Unsupported("a stream has entries that XNACK released");
+    require(owned >= pending, "a pending entry has no consumer");
+    require(owned == pending, "a consumer has an entry that is not pending");
+    sink_.end_group();
   }
 
-  void read_consumer(StreamGroup& group, std::span<const Unowned> pending) {
-    const auto name = in_.string();
-    require(!group.consumer(name), "a group has a consumer twice");
-    const auto consumer = group.put_consumer(name, read_time());
-    if (type_ == Type::stream_3)
-      in_.take(8);  // Redis 7.0 has no time of activity
-    for (auto count = in_.length(); count > 0; --count) {
+  void read_pending(std::uint64_t count) {
+    for (std::optional<StreamId> before; count > 0; --count) {
       const auto id = read_raw_id();
-      const auto found = std::ranges::lower_bound(pending, id, {}, &Unowned::id);
-      require(found != pending.end() && found->id == id, "a consumer has an entry that is not pending");
-      require(!group.pending(id), "a pending entry has two consumers");
-      group.put_pending(id, consumer, found->delivery);
+      require(before < id, "pending entries are out of order");
+      before = id;
+      const auto time_ms = read_time();
+      sink_.pending(id, time_ms, in_.length());
     }
+  }
+
+  /// Gives the number of its pending entries.
+  std::uint64_t read_consumer() {
+    const auto name = in_.string();
+    sink_.consumer(name, read_time());
+    if (type_ >= Type::stream_3)
+      in_.take(8);  // Redis 7.0 has no time of activity
+    const auto count = in_.length();
+    for (auto left = count; left > 0; --left) sink_.owned(read_raw_id());
+    return count;
+  }
+
+  /// Without a producer, the settings and counters have no meaning.
+  void read_idempotence() {
+    in_.length();
+    in_.length();
+    if (in_.length() != 0)
+      throw Unsupported("a stream has idempotent producers (XADD IDMP)");
+    in_.length();
+    in_.length();
   }
 
   Reader& in_;
   Type type_;
-  Stream stream_;
+  ValueSink& sink_;
+  std::uint64_t size_ = 0;
+  StreamId first_id_;
   StreamId top_id_;
+  StreamHistory history_;
 };
 
 }  // namespace
 
-void read_stream(Reader& in, Type type, Collection& collection) { StreamLoader(in, type, collection).load(); }
+void read_stream(Reader& in, Type type, ValueSink& sink) { StreamLoader(in, type, sink).load(); }
 
 }  // namespace kiwi::rdb

@@ -1,16 +1,10 @@
-// Builds values by ordinary inserts, so that nothing of a client's bytes becomes structure unchecked.
+#include "statemachine/commands/dump/read_value.hpp"
 
 #include <bit>
 #include <cmath>
 #include <limits>
 
 #include "statemachine/commands/common/double_text.hpp"
-#include "statemachine/commands/dump/rdb_stream.hpp"
-#include "statemachine/commands/dump/rdb_value.hpp"
-#include "statemachine/types/hash.hpp"
-#include "statemachine/types/list.hpp"
-#include "statemachine/types/set.hpp"
-#include "statemachine/types/sorted_set.hpp"
 
 namespace kiwi::rdb {
 namespace {
@@ -34,8 +28,8 @@ void for_each_packed_pair(Reader& in, Packing packing, Add add) {
   for (std::size_t i = 0; i < elements.size(); i += 2) add(elements[i], elements[i + 1]);
 }
 
-void read_list(Reader& in, Type type, List list) {
-  const auto add = [&](std::string_view element) { list.push_back(element); };
+void read_list(Reader& in, Type type, ValueSink& sink) {
+  const auto add = [&](std::string_view element) { sink.list_element(element); };
   if (type == Type::list_ziplist)
     return for_each_packed(in, Packing::ziplist, add);
   for (auto count = in.length(); count > 0; --count) {
@@ -52,17 +46,15 @@ void read_list(Reader& in, Type type, List list) {
   }
 }
 
-void read_set(Reader& in, Type type, Set set) {
-  const auto add = [&](std::string_view member) { require(set.add(member), "a set has a member twice"); };
+void read_set(Reader& in, Type type, ValueSink& sink) {
+  const auto add = [&](std::string_view member) { sink.set_member(member); };
   if (type != Type::set)
     return for_each_packed(in, type == Type::set_intset ? Packing::intset : Packing::listpack, add);
   for (auto count = in.length(); count > 0; --count) add(in.string());
 }
 
-void read_hash(Reader& in, Type type, Hash hash) {
-  const auto add = [&](std::string_view field, std::string_view value) {
-    require(hash.set(field, value), "a hash has a field twice");
-  };
+void read_hash(Reader& in, Type type, ValueSink& sink) {
+  const auto add = [&](std::string_view field, std::string_view value) { sink.hash_field(field, value); };
   if (type == Type::hash_zipmap)
     return for_each_packed_pair(in, Packing::zipmap, add);
   if (type != Type::hash)
@@ -88,10 +80,10 @@ double read_text_score(Reader& in) {
                                    : kSpecial[length - kMostScoreChars - 1];
 }
 
-void read_sorted_set(Reader& in, Type type, SortedSet set) {
+void read_sorted_set(Reader& in, Type type, ValueSink& sink) {
   const auto add = [&](std::string_view member, double score) {
     require(!std::isnan(score), "a score is not a number");
-    require(set.set(member, score), "a sorted set has a member twice");
+    sink.scored_member(member, score);
   };
   if (type == Type::zset_ziplist || type == Type::zset_listpack)
     return for_each_packed_pair(
@@ -103,7 +95,10 @@ void read_sorted_set(Reader& in, Type type, SortedSet set) {
   }
 }
 
-ValueType value_type_of(Type type) {
+}  // namespace
+
+data_format::ValueType value_type_of(Type type) {
+  using data_format::ValueType;
   switch (type) {
     case Type::string:
       return ValueType::string;
@@ -129,49 +124,29 @@ ValueType value_type_of(Type type) {
     case Type::stream:
     case Type::stream_2:
     case Type::stream_3:
+    case Type::stream_4:
+    case Type::stream_5:
       return ValueType::stream;
   }
-  throw Malformed("the type of the value is unknown, or that of a module");
+  throw Unsupported("the type of the value is unknown, or that of a module");
 }
 
-void read_collection(Reader& in, Type type, Collection& collection) {
-  if (collection.type() == List::kType)
-    read_list(in, type, List(collection));
-  else if (collection.type() == Set::kType)
-    read_set(in, type, Set(collection));
-  else if (collection.type() == Hash::kType)
-    read_hash(in, type, Hash(collection));
-  else if (collection.type() == SortedSet::kType)
-    read_sorted_set(in, type, SortedSet(collection));
-  else
-    read_stream(in, type, collection);
-  require(collection.exists(), "a collection is empty");
-}
-
-void discard(Collection& collection) {
-  for (std::size_t i = 0; i < trees_of(collection.type()); ++i)
-    collection.tree(i).erase_range(0, collection.tree(i).size());
-  collection.set_header({});
-}
-
-}  // namespace
-
-void read_value(Reader& in, Type type, Transaction& tx, std::string_view key, std::uint64_t expire_at_ms) {
-  const bool expired = expire_at_ms != 0 && expire_at_ms <= tx.now_ms();
-  if (type == Type::string) {
-    const auto text = in.string();
-    if (!expired)
-      tx.put(key, {{.expire_at_ms = expire_at_ms}, Bytes(nullptr, text)});
-    else if (tx.erase(key))
-      tx.notify(EventClass::generic, "del", key);
-    return;
+void read_value(Reader& in, Type type, ValueSink& sink) {
+  using data_format::ValueType;
+  switch (value_type_of(type)) {
+    case ValueType::string:
+      return sink.string(in.string());
+    case ValueType::list:
+      return read_list(in, type, sink);
+    case ValueType::set:
+      return read_set(in, type, sink);
+    case ValueType::hash:
+      return read_hash(in, type, sink);
+    case ValueType::zset:
+      return read_sorted_set(in, type, sink);
+    case ValueType::stream:
+      return read_stream(in, type, sink);
   }
-  auto& collection = tx.replace(key, value_type_of(type));
-  read_collection(in, type, collection);
-  if (expired)
-    discard(collection);
-  else
-    collection.set_expiry(expire_at_ms);
 }
 
 }  // namespace kiwi::rdb

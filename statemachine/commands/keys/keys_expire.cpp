@@ -72,7 +72,7 @@ Reply expire_with(Transaction& tx, const RedisCommand& command, ExpiryOption opt
   auto record = tx.get(key);
   if (!record || !allowed(conditions, deadline_ms, static_cast<std::int64_t>(record->meta.expire_at_ms)))
     return Reply::of(0);
-  if (deadline_ms <= static_cast<std::int64_t>(tx.now_ms())) {
+  if (deadline_ms <= 0 || tx.has_expired(static_cast<std::uint64_t>(deadline_ms))) {
     tx.erase(key);
     tx.notify(EventClass::generic, "del", key);
     return Reply::of(1);

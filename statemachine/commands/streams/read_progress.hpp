@@ -15,6 +15,8 @@ class ReadProgress {
  public:
   explicit ReadProgress(const Stream& stream)
       : history_(stream.history()), size_(stream.size()), first_id_(stream.first_id()) {}
+  ReadProgress(const StreamHistory& history, std::uint64_t size, StreamId first_id)
+      : history_(history), size_(size), first_id_(first_id) {}
 
   /// Where a group stands once it was given `id`, the next entry after `position`.
   GroupPosition advanced(const GroupPosition& position, StreamId id) const;

@@ -140,8 +140,10 @@ class Claim {
   std::vector<Reply> claimed_;
 };
 
-/// `first`: the position after the IDs. A delivery time in the future or before 1970 becomes `now_ms`.
-ClaimOptions to_claim_options(const RedisCommand& command, std::size_t first, std::uint64_t now_ms) {
+/// `first`: the position after the IDs. A delivery time in the future or before 1970 becomes the time now,
+/// but a live import keeps the times of its source, whose clock may be ahead.
+ClaimOptions to_claim_options(const RedisCommand& command, std::size_t first, const Transaction& tx) {
+  const auto now_ms = tx.now_ms();
   ClaimOptions options;
   options.min_idle_ms =
       to_at_least_zero(command.args[4].view(), "ERR Invalid min-idle-time argument for XCLAIM");
@@ -158,7 +160,10 @@ ClaimOptions to_claim_options(const RedisCommand& command, std::size_t first, st
       const auto idle = static_cast<std::uint64_t>(number("IDLE"));
       options.time_ms = idle <= now_ms ? now_ms - idle : now_ms;
     } else if (arguments.take("time", 1)) {
-      options.time_ms = std::min(now_ms, static_cast<std::uint64_t>(number("TIME")));
+      const auto time = number("TIME");
+      options.time_ms = static_cast<std::uint64_t>(time);
+      if (time < 0 || !tx.is_expiry_held())
+        options.time_ms = std::min(now_ms, options.time_ms);
     } else if (arguments.take("retrycount", 1)) {
       const auto count = number("RETRYCOUNT");
       options.delivery_count = count < 0 ? std::nullopt : std::optional(static_cast<std::uint64_t>(count));
@@ -181,7 +186,7 @@ Reply xclaim(Transaction& tx, const RedisCommand& command) {
       break;
     ids.push_back(*id);
   }
-  const auto options = to_claim_options(command, kFirstIdAt + ids.size(), tx.now_ms());
+  const auto options = to_claim_options(command, kFirstIdAt + ids.size(), tx);
   group.set_position({std::max(group.position().last_id, options.last_id), group.position().entries_read});
   Claim claim(tx, command, group, options);
   for (const auto id : ids) claim.attempt(id);

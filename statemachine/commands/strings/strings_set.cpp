@@ -176,9 +176,9 @@ Reply getex(Transaction& tx, const RedisCommand& command) {
   if (options->expiry || (options->persist && value.expire_at_ms() != 0)) {
     tx.set_expiry(key, deadline_ms);
     tx.notify(EventClass::generic,
-              options->persist            ? "persist"
-              : deadline_ms > tx.now_ms() ? "expire"
-                                          : "del",
+              options->persist               ? "persist"
+              : !tx.has_expired(deadline_ms) ? "expire"
+                                             : "del",
               key);
   }
   return reply;
