@@ -13,6 +13,17 @@ kiwi_library(node_options SOURCES config_file.cpp flag_values.cpp help_format.cp
 kiwi_library(node_log SOURCES node_log.cpp os/log_output.cpp os/standard_streams.cpp repeat_limit.cpp
   LINK kiwi::messages spdlog::spdlog)
 find_package(nlohmann_json 3.11 REQUIRED)
+# The parts of `kiwi-node import` that do no IO.
+kiwi_library(node_import
+  SOURCES
+    commands/import/position.cpp
+    commands/import/rdb_file.cpp
+    commands/import/replication_stream.cpp
+    commands/import/rewrite.cpp
+    commands/import/source_url.cpp
+    commands/import/step.cpp
+    commands/import/value_steps.cpp
+  LINK kiwi::statemachine)
 kiwi_library(node_commands
   SOURCES
     commands/as_owner.cpp
@@ -29,7 +40,14 @@ kiwi_library(node_commands
     commands/status/status.cpp
     commands/status/survey.cpp
     commands/stopped_directory.cpp
-  LINK kiwi::node_options kiwi::actors kiwi::statemachine nlohmann_json::nlohmann_json)
+    commands/redis_connection.cpp
+    commands/import/import.cpp
+    commands/import/import_file.cpp
+    commands/import/import_live.cpp
+    commands/import/link.cpp
+    commands/import/primary.cpp
+    commands/import/target.cpp
+  LINK kiwi::node_import kiwi::node_options kiwi::actors kiwi::statemachine nlohmann_json::nlohmann_json)
 find_package(Systemd REQUIRED)
 kiwi_program(kiwi-node
   SOURCES main.cpp os/background.cpp os/descriptors.cpp os/heap.cpp run_node.cpp

@@ -232,6 +232,7 @@ const char* kAbout =
     "\n"
     "Subcommands, each with its own --help:\n"
     "  kiwi-node status        show a running cluster, and what needs an operator\n"
+    "  kiwi-node import        load an RDB file into a cluster, or follow a live Redis\n"
     "  kiwi-node inspect DIR   describe a stopped node's directory, verify checksums\n"
     "  kiwi-node backup        write a node's state to a folder while it serves\n"
     "  kiwi-node restore       create a node of a new cluster from a backup\n"

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "node/commands/import/import.hpp"
 #include "node/commands/run.hpp"
 #include "node/commands/status/status.hpp"
 #include "node/flag_values.hpp"
@@ -110,6 +111,8 @@ std::optional<int> run_subcommand(const std::vector<std::string>& arguments) {
   BackupArguments backup;
   RestoreArguments restore;
   RecoverArguments recover;
+  ImportArguments imported;
+  define_access(define_import(app, imported), imported.access);
   define_inspect(app, inspect);
   define_backup(app, backup);
   define_restore(app, restore);
@@ -137,6 +140,8 @@ std::optional<int> run_subcommand(const std::vector<std::string>& arguments) {
     return report(run_inspect(inspect));
   if (app.got_subcommand("backup"))
     return report(run_backup(backup));
+  if (app.got_subcommand("import"))
+    return report(run_import(imported));
   if (app.got_subcommand("restore"))
     return report(run_restore(restore));
   return report(run_recover(recover));

@@ -18,5 +18,7 @@ inline constexpr int kExitNoAnswer = 9;
 inline constexpr int kExitNotConfirmed = 10;
 /// status: something in the cluster needs an operator.
 inline constexpr int kExitNeedsOperator = 11;
+/// import: the source has something that Kiwi cannot hold or run.
+inline constexpr int kExitUnsupported = 12;
 
 }  // namespace kiwi

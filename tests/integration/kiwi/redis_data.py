@@ -61,8 +61,8 @@ def fill(connection, seed=1, large=3000):
     commands += [["SADD", f"intset:{bits}", *(rng.randrange(-1 << bits, 1 << bits) for _ in range(5))]
                  for bits in (15, 31, 63)]
     commands += _collections(rng, "small", small)
-    commands += _collections(rng, "large", [*small, b"y" * 20000, *(rng.randbytes(rng.randrange(4, 40))
-                                                                   for _ in range(large))])
+    many = [rng.randbytes(rng.randrange(4, 40)) for _ in range(large)]
+    commands += _collections(rng, "large", [*small, b"y" * 20000, *many])
     commands += [["SETBIT", "bitmap", 100000, 1], ["GEOADD", "places", 13.36, 38.11, "Palermo"],
                  ["XGROUP", "CREATE", "stream:new", "g", "5-5", "MKSTREAM"],
                  ["XADD", "stream:emptied", "MAXLEN", 0, "7-7", "f", "v"], ["FUNCTION", "LOAD", "REPLACE", LIBRARY]]

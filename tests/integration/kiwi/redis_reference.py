@@ -11,8 +11,8 @@ from .process import Process, free_port
 class RedisReference:
     """One database and strings of 32 MiB at most, as Kiwi has; no persistence unless asked for."""
 
-    def __init__(self, *options):
-        program = shutil.which("redis-server")
+    def __init__(self, *options, program=None):
+        program = program or shutil.which("redis-server")
         if program is None:
             raise Unavailable("redis-server is not installed")
         self.folder = tempfile.mkdtemp(prefix="redis-reference-", dir=os.environ.get("KIWI_TEST_DIR") or None)

@@ -7,3 +7,4 @@ kiwi_test(node_test
     os/trim_pace_test.cpp
     repeat_limit_test.cpp
   LINK kiwi::node_log kiwi::node_options)
+kiwi_test(import_test SOURCES import_test.cpp LINK kiwi::node_import)

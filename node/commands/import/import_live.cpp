@@ -1,0 +1,250 @@
+// Follows a primary as its replica, through lost links, until a signal asks for the switch-over.
+
+#include <algorithm>
+#include <csignal>
+#include <deque>
+#include <utility>
+
+#include "node/commands/import/primary.hpp"
+#include "node/commands/import/replication_stream.hpp"
+#include "node/commands/import/source_url.hpp"
+#include "node/commands/import/sources.hpp"
+#include "node/commands/progress.hpp"
+
+namespace kiwi::migration {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Each makes the source fork. More would most likely end as these did.
+constexpr int kMostFullSyncs = 3;
+/// A batch renews the hold on expiry, so one is sent also while the source is silent.
+constexpr auto kRenewalPeriod = 10s;
+constexpr auto kIdleReportPeriod = 10s;
+
+volatile std::sig_atomic_t stop_requested = 0;
+
+/// A second signal ends the process as a crash would.
+void request_stop(int /*signal*/) {
+  stop_requested = 1;
+  std::signal(SIGINT, SIG_DFL);
+  std::signal(SIGTERM, SIG_DFL);
+}
+
+/// How long ago the source was where the cluster is now.
+class Lag {
+ public:
+  void source_is_at(std::uint64_t offset) {
+    constexpr std::size_t kMostSamples = 86400;
+    if (samples_.size() < kMostSamples)
+      samples_.emplace_back(offset, Clock::now());
+    newest_ = offset;
+  }
+  std::uint64_t newest() const { return newest_; }
+
+  std::string text(std::uint64_t committed) {
+    while (!samples_.empty() && samples_.front().first <= committed) samples_.pop_front();
+    const auto behind = samples_.empty() ? Clock::duration() : Clock::now() - samples_.front().second;
+    return "lag " + bytes_text(newest_ - std::min(newest_, committed)) + ", " + std::to_string(behind / 1s) +
+           " s";
+  }
+
+ private:
+  std::deque<std::pair<std::uint64_t, Clock::time_point>> samples_;
+  std::uint64_t newest_ = 0;
+};
+
+class Follower {
+ public:
+  Follower(const ImportArguments& arguments, HostPort address, NodeAccess access)
+      : address_(std::move(address)),
+        access_(std::move(access)),
+        timeout_(arguments.timeout_s),
+        may_flush_(arguments.flush),
+        target_(open_target(arguments)),
+        retry_(timeout_) {}
+
+  void run() {
+    for (bool is_last_attempt = false;; is_last_attempt = stop_requested != 0) {
+      try {
+        return attempt();
+      } catch (const LinkLost& lost) {
+        if (!has_connected_)
+          throw;
+        target_.commit();
+        if (is_last_attempt && target_.committed().stage == Stage::follow)
+          throw ImportError(kExitNoAnswer,
+                            "stopped at offset " + finish() +
+                                ", and later writes of the source may be missing: " + lost.what());
+        retry_.failed(lost);
+      }
+    }
+  }
+
+ private:
+  void attempt() {
+    const auto status = target_.status();
+    const bool starts_over = may_flush_ && !has_connected_;
+    // In an empty cluster nothing is left of another run, whatever its position says.
+    const bool is_intact = status.expiry_held && !starts_over && (status.has_keys || has_connected_);
+    const auto before = is_intact ? status.position.value_or(Position()) : Position();
+    const bool resumes = before.stage == Stage::follow;
+    const bool may_load = may_flush_ || !status.has_keys || before.stage == Stage::sync;
+    if (!resumes && !may_load)
+      throw ImportError(kExitNotConfirmed,
+                        "the cluster has keys and no import to resume; --flush deletes them");
+    Primary primary(address_, access_, timeout_);
+    const auto sync = primary.synchronize(resumes ? std::optional(before) : std::nullopt);
+    has_connected_ = true;
+    if (sync.is_full && !may_load)
+      throw ImportError(kExitNotConfirmed,
+                        "the source cannot resume after offset " + std::to_string(before.offset) +
+                            ": it was restarted, or its repl-backlog-size is too small; --flush starts over");
+    const auto database = sync.is_full ? load(primary, sync, status.has_keys) : before.database;
+    target_.begin(Stage::follow, sync.replication_id, Expiry::renew);
+    target_.add({{}, sync.offset, database});
+    target_.commit();
+    if (stop_requested == 0)
+      for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, request_stop);
+    print_line("following from offset " + std::to_string(sync.offset));
+    follow(primary);
+    print_line("caught up and stopped at offset " + finish());
+  }
+
+  /// Gives the database that is selected where the commands begin.
+  std::uint64_t load(Primary& primary, const Primary::Sync& sync, bool has_keys) {
+    if (++full_syncs_ > kMostFullSyncs)
+      throw ImportError(
+          kExitNoAnswer,
+          "the source keeps dropping its replica; see its log and its client-output-buffer-limit");
+    retry_.succeeded();
+    bool has_begun = false;
+    // Not before the snapshot comes: to make it may take longer than a hold lasts.
+    const auto begin = [&] {
+      if (std::exchange(has_begun, true))
+        return;
+      target_.begin(Stage::sync, sync.replication_id, Expiry::hold);
+      if (has_keys || may_flush_)
+        target_.add_flush(may_flush_);
+      else
+        target_.add({});
+      target_.begin(Stage::sync, sync.replication_id, Expiry::renew);
+    };
+    const auto summary = primary.read_snapshot("importing", [&](const Step& step) {
+      begin();
+      target_.add(step);
+    });
+    begin();
+    target_.commit();
+    print_summary("imported", summary);
+    return summary.stream_database;
+  }
+
+  /// Returns once it has all that the source had when the signal came.
+  void follow(Primary& primary) {
+    ReplicationStream stream(target_.committed().offset, target_.committed().database);
+    std::optional<std::uint64_t> last_offset;
+    heard_ = renewed_ = Clock::now();
+    for (Clock::time_point next_look; !last_offset || target_.committed().offset < *last_offset;) {
+      if (stop_requested != 0 && !last_offset) {
+        last_offset = primary.newest_offset();
+        tell("catching up to offset " + std::to_string(*last_offset) + "; a second signal stops at once");
+      } else if (Clock::now() >= next_look) {
+        look_at(primary, stream.received());
+        next_look = Clock::now() + 1s;
+      } else {
+        take_commands(primary, stream);
+      }
+    }
+  }
+
+  /// What arrives while a batch commits makes the next batch. Under load several are in flight.
+  void take_commands(Primary& primary, ReplicationStream& stream) {
+    const auto end = Clock::now() + 200ms;
+    auto bytes = primary.receive(200ms);
+    if (bytes.empty())
+      return;
+    try {
+      for (; !bytes.empty(); bytes = Clock::now() < end ? primary.receive(0ms) : std::string())
+        stream.feed(bytes, [this](const Step& step) { target_.add(step); });
+    } catch (const UnsupportedCommand&) {
+      target_.commit();  // all before it
+      throw;
+    }
+    target_.commit();
+    primary.acknowledge(target_.committed().offset);
+    retry_.succeeded();
+    heard_ = Clock::now();
+  }
+
+  /// Once a second.
+  void look_at(Primary& primary, std::uint64_t received) {
+    const auto now = Clock::now();
+    if (now - renewed_ >= kRenewalPeriod) {
+      target_.add({{}, target_.committed().offset, target_.committed().database});
+      target_.commit();
+      renewed_ = now;
+    }
+    const auto committed = target_.committed().offset;
+    primary.acknowledge(committed);
+    lag_.source_is_at(primary.newest_offset());
+    if (lag_.newest() <= received) {
+      heard_ = now;
+      retry_.succeeded();
+    } else if (now - heard_ > timeout_) {
+      throw LinkLost("the source has writes, but does not send them");
+    }
+    auto line = "offset " + std::to_string(committed) + ", " + lag_.text(committed);
+    if (line != reported_ || now - reported_at_ >= kIdleReportPeriod) {
+      tell(line);
+      reported_ = std::move(line);
+      reported_at_ = now;
+    }
+  }
+
+  /// Lets keys expire again. Gives the offset.
+  std::string finish() {
+    const auto last = target_.committed();
+    target_.begin(Stage::done, last.source, Expiry::runs);
+    target_.add({{}, last.offset, last.database});
+    target_.commit();
+    return std::to_string(last.offset);
+  }
+
+  HostPort address_;
+  NodeAccess access_;
+  std::chrono::seconds timeout_;
+  bool may_flush_;
+  Target target_;
+  Retry retry_;
+  bool has_connected_ = false;
+  int full_syncs_ = 0;
+
+  Lag lag_;
+  Clock::time_point heard_;
+  Clock::time_point renewed_;
+  std::string reported_;
+  Clock::time_point reported_at_;
+};
+
+}  // namespace
+
+void import_live(const ImportArguments& arguments) {
+  const auto url = parse_source_url(arguments.from);
+  auto access = arguments.from_access;
+  access.tls = url.tls;
+  access.credentials.user = url.credentials.user;
+  if (!url.credentials.password.empty())
+    access.credentials.password = url.credentials.password;
+  try {
+    if (!arguments.check)
+      return Follower(arguments, url.address, access).run();
+    Primary primary(url.address, access, std::chrono::seconds(arguments.timeout_s));
+    primary.synchronize(std::nullopt);
+    print_summary("can import", primary.read_snapshot("checking", [](const Step&) {}));
+  } catch (const LinkLost& lost) {
+    throw ImportError(kExitNoAnswer, lost.what());
+  }
+}
+
+}  // namespace kiwi::migration

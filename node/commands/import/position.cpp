@@ -1,0 +1,33 @@
+#include "node/commands/import/position.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <sstream>
+#include <string_view>
+
+namespace kiwi::migration {
+namespace {
+
+constexpr std::string_view kStageNames[] = {"file", "sync", "follow", "done"};
+
+}  // namespace
+
+std::string Position::text() const {
+  auto out = std::string(kStageNames[static_cast<std::size_t>(stage)]) + " " + source;
+  for (const auto number : {offset, database, run, step}) out.append(" ").append(std::to_string(number));
+  return out;
+}
+
+std::optional<Position> Position::parse(const std::string& text) {
+  Position position;
+  std::string name;
+  std::istringstream in(text);
+  in >> name >> position.source >> position.offset >> position.database >> position.run >> position.step;
+  const auto* found = std::ranges::find(kStageNames, name);
+  if (!in || found == std::end(kStageNames))
+    return std::nullopt;
+  position.stage = static_cast<Stage>(found - std::begin(kStageNames));
+  return position;
+}
+
+}  // namespace kiwi::migration

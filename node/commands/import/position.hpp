@@ -1,0 +1,33 @@
+#pragma once
+
+// How far an import is. The cluster keeps this text with the data, and does not look into it:
+//
+//   stage source offset database run step        follow 99f0141e...ab99 5163 0 8410537921 77
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+namespace kiwi::migration {
+
+enum class Stage : std::uint8_t {
+  file,    // the source is the checksum of a file
+  sync,    // the source is a replication ID, and its RDB file is being loaded
+  follow,  // its commands are
+  done,
+};
+
+struct Position {
+  Stage stage = Stage::done;
+  std::string source;
+  std::uint64_t offset = 0;
+  std::uint64_t database = 0;
+  /// A random number for each importer, and a count of its steps: no position comes twice.
+  std::uint64_t run = 0;
+  std::uint64_t step = 0;
+
+  std::string text() const;
+  static std::optional<Position> parse(const std::string& text);
+};
+
+}  // namespace kiwi::migration
