@@ -1,14 +1,15 @@
 """How fast `kiwi-node import --rdb` loads strings into a fresh cluster, and what the importer's process costs."""
 import argparse
+import contextlib
 import io
 import os
-import subprocess
 import sys
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "tests", "integration"))
-from kiwi.cluster import Cluster, kiwi_node  # type: ignore[import]  # noqa: E402
+from kiwi.cluster import Cluster  # type: ignore[import]  # noqa: E402
+from kiwi.importer import Importer  # type: ignore[import]  # noqa: E402
 from kiwi.rdb import lengths  # type: ignore[import]  # noqa: E402
 
 
@@ -24,15 +25,20 @@ def write_file(path: str, keys: int, value_bytes: int) -> None:
         file.write(b"\xff" + bytes(8))
 
 
-def measure(keys: int, *flags: str) -> None:
-    begin = time.monotonic()
-    child = subprocess.Popen([kiwi_node(), "import", *flags], stdout=subprocess.DEVNULL)
-    _, status, usage = os.wait4(child.pid, 0)
+def measure(keys: int, cluster: Cluster, *flags: str) -> None:
+    """Memory is sampled: a child's ru_maxrss begins at its parent's."""
+    begin, cpu_before, peak = time.monotonic(), sum(os.times()[2:4]), 0
+    importer = Importer(cluster, *flags)
+    while importer.running():
+        with contextlib.suppress(AssertionError):  # it has just ended
+            peak = importer.peak_resident_bytes()
+        time.sleep(0.02)
     seconds = time.monotonic() - begin
-    if status != 0:
-        sys.exit("the import failed")
-    print(f"{keys:,} keys in {seconds:.1f} s: {keys / seconds:,.0f} keys/s; the importer took "
-          f"{usage.ru_utime + usage.ru_stime:.1f} CPU seconds and at most {usage.ru_maxrss / 1024:.0f} MiB", flush=True)
+    if importer.wait() != 0:
+        sys.exit(importer.output())
+    nodes = sum(node.process.cpu_seconds() for node in cluster.nodes if node.running())
+    print(f"{keys:,} keys in {seconds:.1f} s: {keys / seconds:,.0f} keys/s; the importer took {peak / 2**20:.0f} MiB "
+          f"and {sum(os.times()[2:4]) - cpu_before:.1f} CPU seconds, the nodes {nodes:.1f}", flush=True)
 
 
 def main() -> None:
@@ -47,7 +53,7 @@ def main() -> None:
             path = os.path.join(cluster.folder, "keys.rdb")
             write_file(path, keys, options.value_bytes)
             how = ["--check"] if options.check else ["--address", f"127.0.0.1:{cluster.wait_leader().redis_port}"]
-            measure(keys, "--rdb", path, *how)
+            measure(keys, cluster, "--rdb", path, *how)
 
 
 if __name__ == "__main__":

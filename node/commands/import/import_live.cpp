@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <csignal>
-#include <deque>
 #include <utility>
 
+#include "node/commands/import/lag.hpp"
 #include "node/commands/import/primary.hpp"
 #include "node/commands/import/replication_stream.hpp"
 #include "node/commands/import/source_url.hpp"
@@ -30,29 +30,6 @@ void request_stop(int /*signal*/) {
   std::signal(SIGINT, SIG_DFL);
   std::signal(SIGTERM, SIG_DFL);
 }
-
-/// How long ago the source was where the cluster is now.
-class Lag {
- public:
-  void source_is_at(std::uint64_t offset) {
-    constexpr std::size_t kMostSamples = 86400;
-    if (samples_.size() < kMostSamples)
-      samples_.emplace_back(offset, Clock::now());
-    newest_ = offset;
-  }
-  std::uint64_t newest() const { return newest_; }
-
-  std::string text(std::uint64_t committed) {
-    while (!samples_.empty() && samples_.front().first <= committed) samples_.pop_front();
-    const auto behind = samples_.empty() ? Clock::duration() : Clock::now() - samples_.front().second;
-    return "lag " + bytes_text(newest_ - std::min(newest_, committed)) + ", " + std::to_string(behind / 1s) +
-           " s";
-  }
-
- private:
-  std::deque<std::pair<std::uint64_t, Clock::time_point>> samples_;
-  std::uint64_t newest_ = 0;
-};
 
 class Follower {
  public:
@@ -118,6 +95,7 @@ class Follower {
           kExitNoAnswer,
           "the source keeps dropping its replica; see its log and its client-output-buffer-limit");
     retry_.succeeded();
+    lag_ = Lag(Clock::now());
     bool has_begun = false;
     // Not before the snapshot comes: to make it may take longer than a hold lasts.
     const auto begin = [&] {
@@ -151,7 +129,7 @@ class Follower {
         tell("catching up to offset " + std::to_string(*last_offset) + "; a second signal stops at once");
       } else if (Clock::now() >= next_look) {
         look_at(primary, stream.received());
-        next_look = Clock::now() + 1s;
+        next_look = Clock::now() + Lag::kPeriod;
       } else {
         take_commands(primary, stream);
       }
@@ -187,14 +165,17 @@ class Follower {
     }
     const auto committed = target_.committed().offset;
     primary.acknowledge(committed);
-    lag_.source_is_at(primary.newest_offset());
-    if (lag_.newest() <= received) {
+    const auto newest = primary.newest_offset();
+    lag_.source_is_at(newest, now);
+    if (newest <= received) {
       heard_ = now;
       retry_.succeeded();
     } else if (now - heard_ > timeout_) {
       throw LinkLost("the source has writes, but does not send them");
     }
-    auto line = "offset " + std::to_string(committed) + ", " + lag_.text(committed);
+    auto line = "offset " + std::to_string(committed) + ", lag " +
+                bytes_text(newest - std::min(newest, committed)) + ", " +
+                std::to_string(lag_.behind(committed, now) / 1s) + " s";
     if (line != reported_ || now - reported_at_ >= kIdleReportPeriod) {
       tell(line);
       reported_ = std::move(line);
@@ -220,7 +201,7 @@ class Follower {
   bool has_connected_ = false;
   int full_syncs_ = 0;
 
-  Lag lag_;
+  Lag lag_{Clock::now()};
   Clock::time_point heard_;
   Clock::time_point renewed_;
   std::string reported_;

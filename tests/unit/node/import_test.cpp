@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "node/commands/exit_codes.hpp"
+#include "node/commands/import/lag.hpp"
 #include "node/commands/import/position.hpp"
 #include "node/commands/import/rdb_file.hpp"
 #include "node/commands/import/replication_stream.hpp"
@@ -252,6 +253,21 @@ TEST(SourceUrl, IsReadAsByRedisCli) {
   for (const auto* bad : {"", "redis", "cache:6379", "http://cache", "redis://", "redis://cache/1",
                           "redis://cache:0", "redis://a%4@cache", "redis://a%zz@cache", "redis://a b"})
     EXPECT_THROW(parse_source_url(bad), ImportError) << bad;
+}
+
+TEST(Lag, IncludesTheTimeWithoutSamples) {
+  using namespace std::chrono_literals;
+  const Lag::Time start;
+  Lag lag(start);
+  const auto sample = [&](std::chrono::seconds at, std::uint64_t source, std::uint64_t committed) {
+    lag.source_is_at(source, start + at);
+    return lag.behind(committed, start + at) / 1s;
+  };
+  EXPECT_EQ(sample(60s, 1000, 0), 59);  // after a long first copy
+  EXPECT_EQ(sample(61s, 1010, 500), 60);
+  EXPECT_EQ(sample(62s, 1020, 1005), 1);
+  EXPECT_EQ(sample(63s, 1030, 1029), 0);
+  EXPECT_EQ(sample(99s, 1030, 1030), 0);
 }
 
 TEST(Position, ReadsBack) {
