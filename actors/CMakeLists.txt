@@ -43,6 +43,8 @@ kiwi_library(actors
     lifecycle/standby_actor.cpp
     storage_errors.cpp
     ${KIWI_PEER_SOURCES}
+    clients/connection_export.cpp
+    exporter/exporter.cpp
   FAULT_SOURCES
     adaptor.cpp
     clients/client_connection.cpp

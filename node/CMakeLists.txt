@@ -29,6 +29,9 @@ kiwi_library(node_commands
     commands/as_owner.cpp
     commands/backup.cpp
     commands/commands.cpp
+    commands/export/export.cpp
+    commands/export/output_file.cpp
+    commands/export/sync_reply.cpp
     commands/inspect.cpp
     commands/inspection.cpp
     commands/inspection_print.cpp

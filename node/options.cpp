@@ -235,6 +235,7 @@ const char* kAbout =
     "  kiwi-node import        load an RDB file into a cluster, or follow a live Redis\n"
     "  kiwi-node inspect DIR   describe a stopped node's directory, verify checksums\n"
     "  kiwi-node backup        write a node's state to a folder while it serves\n"
+    "  kiwi-node export        write a serving node's state as an RDB file for Redis\n"
     "  kiwi-node restore       create a node of a new cluster from a backup\n"
     "  kiwi-node recover       make a sole survivor a cluster of one; may lose writes\n";
 

@@ -37,4 +37,5 @@ kiwi_library(server FAULT_VARIANT
     transaction_queue.cpp
     waiters.cpp
     words.cpp
+    sync.cpp
   LINK kiwi::messages kiwi::raft kiwi::statemachine)

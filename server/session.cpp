@@ -163,6 +163,8 @@ Step Session::on_connection(const CommandSpec& spec, const RedisCommand& command
     return on_client(spec, command, now_ms);
   if (name == "shutdown")
     return parse_shutdown(command);
+  if (name == "sync" || name == "replconf")
+    return on_sync(spec, command);
   if (name == "command")
     return reply_now(command_reply(spec, command));
   if (name == "config")
@@ -225,6 +227,16 @@ Step Session::config(const CommandSpec& spec, const RedisCommand& command) {
   if (classes)
     return ReplicateConfig{keyspace_events_request(*classes)};
   return reply_now(settings.set(command));
+}
+
+Step Session::on_sync(const CommandSpec& spec, const RedisCommand& command) {
+  if (spec.name == "replconf") {
+    sync_ = parse_replconf(command, sync_);
+    return reply_now(Reply::ok());
+  }
+  if (info_.subscribed() || info_.monitor)
+    fail("ERR SYNC is not allowed on a connection that receives messages");
+  return sync_step(sync_);
 }
 
 Step Session::on_node(const CommandSpec& spec, const RedisCommand& command) {

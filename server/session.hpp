@@ -41,6 +41,7 @@
 #include "server/client_registry.hpp"
 #include "server/environment.hpp"
 #include "server/refusal.hpp"
+#include "server/sync.hpp"
 #include "server/transaction_queue.hpp"
 #include "statemachine/commands/command_table.hpp"
 
@@ -118,7 +119,7 @@ struct HttpRequest {};
 using Step = std::variant<ReplyNow, SubmitCommand, NeedStatus, InitCluster, PutDigestMarker, GetDigest,
                           MakeSnapshot, AskAdmin, HttpRequest, SubmitRequest, Publish, ReplicateConfig,
                           ExecTransaction, Block, Subscribe, Confirm, KillClients, UnblockClient,
-                          PauseClients, UnpauseClients, ShutDown, AwaitUsers>;
+                          PauseClients, UnpauseClients, ShutDown, AwaitUsers, SendRdb>;
 
 /// What Session::handle() did with a command.
 enum class Disposition : std::uint8_t { rejected, queued, run };
@@ -200,6 +201,7 @@ class Session {
   Step hello(const RedisCommand& command, std::uint64_t now_ms);
   Reply ping(const CommandSpec& spec, const RedisCommand& command) const;
   Step config(const CommandSpec& spec, const RedisCommand& command);
+  Step on_sync(const CommandSpec& spec, const RedisCommand& command);
   ReplyNow reset();
   static ReplyNow reply_now(Reply reply) { return {std::move(reply)}; }
 
@@ -249,6 +251,7 @@ class Session {
   bool users_are_current_ = false;            // as far as a read barrier for this command could make them
   std::optional<TransactionQueue> queue_;     // since MULTI
   Watcher watcher_;
+  SyncOptions sync_;
   Handled handled_;
   bool replies_off_ = false;
   bool skips_next_reply_ = false;

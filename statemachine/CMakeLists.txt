@@ -10,9 +10,11 @@ kiwi_library(statemachine
     engine/key_cursor.cpp
     engine/new_table.cpp
     engine/old_generations.cpp
+    engine/pinned_state.cpp
     engine/record_cache.cpp
     engine/write_back.cpp
     redis/digest.cpp
+    redis/rdb_export.cpp
     redis/redis_machine_open.cpp
     redis/users_copy.cpp
     simple/replicated_state.cpp

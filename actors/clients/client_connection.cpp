@@ -51,6 +51,7 @@ void ClientConnection::leave() {
   closing_ = true;
   shared_->group.leave(id());
   try {
+    exporting_.reset();
     const auto watcher = session_.end();
     if (blocked_ != nullptr && find_slot(blocked_->slot) != nullptr)
       discount_blocked_time();
@@ -105,6 +106,8 @@ void ClientConnection::pump() {
   }
   if (review_due_)
     review_login();
+  if (exporting_ != nullptr)
+    continue_export();
   pumping_ = false;
   if (full()) {
     if (replies_wait())

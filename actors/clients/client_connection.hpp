@@ -52,11 +52,15 @@ struct RedisShared {
   std::uint64_t now_us() const { return options.stages ? options.stages->now() : 0; }
 };
 
-/// What only the replica can answer, and its answer. Same order in both.
-using ReplicaQuestion =
-    std::variant<StatusRequest, Bootstrap, DigestMarker, DigestRequest, BuildSnapshot, AdminCall>;
-using ReplicaAnswer =
-    std::variant<StatusPtr, ClusterId, Index, DigestAnswer, SnapshotManifest, AdminAnswer, caf::error>;
+struct NextExportPart {
+  ExporterActor exporter;
+};
+
+/// What only the replica or an exporter can answer, and its answer. Same order in both.
+using ReplicaQuestion = std::variant<StatusRequest, Bootstrap, DigestMarker, DigestRequest, BuildSnapshot,
+                                     AdminCall, NextExportPart>;
+using ReplicaAnswer = std::variant<StatusPtr, ClusterId, Index, DigestAnswer, SnapshotManifest, AdminAnswer,
+                                   ExportPart, caf::error>;
 
 /// What a connection needs of the actor it lives in. Calls come from within the connection's own functions.
 class ClientTransport {
@@ -91,6 +95,8 @@ class ClientConnection {
  public:
   /// How long a client may take none of its replies where that costs the node something.
   static constexpr std::chrono::milliseconds kStallLimit{5000};
+  /// The same for an export, whose client waits for a disk and has much to lose. Redis' repl-timeout.
+  static constexpr std::chrono::milliseconds kExportStallLimit{60'000};
   /// ClientCommand::slot of a request whose answer nobody waits for.
   static constexpr std::uint64_t kNoSlot = ~std::uint64_t{0};
 
@@ -156,6 +162,7 @@ class ClientConnection {
   bool waits_for_turn() const { return ticket_ != 0; }
   /// Nothing more is read or taken; ends when everything is written.
   bool closing() const { return closing_; }
+  std::chrono::milliseconds stall_limit() const { return exporting_ ? kExportStallLimit : kStallLimit; }
 
  private:
   /// Where a reply goes. Invariant: slots_ holds first_slot_, first_slot_ + 1, ...
@@ -205,6 +212,14 @@ class ClientConnection {
     bool ending = false;
     std::optional<Reply> last_reply = {};  // see unblock()
     std::uint64_t idle_since_us = 0;       // 0: an attempt is in flight
+  };
+
+  /// Stays after the last part, until the connection has closed.
+  struct Exporting {
+    std::unique_ptr<Export> job;  // null: no part will come
+    std::uint64_t slot = 0;
+    bool asked = false;  // for the next part
+    bool begun = false;  // a part has come
   };
 
   /// The reply to an EXEC, while some of its elements are missing.
@@ -284,6 +299,15 @@ class ClientConnection {
   void end_wait();
   void end_blocking(Reply reply);
 
+  // --- connection_export.cpp
+  void send_rdb(std::uint64_t slot, const RedisCommand& command, SendRdb step, Terms terms);
+  void begin_export(std::uint64_t slot, SendRdb step);
+  /// Asks for the next part if there is room for it.
+  void continue_export();
+  void take_export_part(const ExportPart& part);
+  /// `failure`: empty after the last part.
+  void end_export(std::string_view failure);
+
   // --- connection_pubsub.cpp
   void subscribe(std::uint64_t slot, Subscribe step, Terms terms);
   void confirm(std::uint64_t slot, const Confirm& step);
@@ -343,6 +367,7 @@ class ClientConnection {
   std::uint64_t first_slot_ = 0;
   std::uint64_t held_by_ = kNoSlot;
   std::unique_ptr<Blocked> blocked_;
+  std::unique_ptr<Exporting> exporting_;
   // What few slots have, by slot:
   std::map<std::uint64_t, std::function<void(Answer&)>> sequels_;  // take its answer
   std::map<std::uint64_t, Assembly> assemblies_;
@@ -376,11 +401,12 @@ template <class Self>
 void ask_replica(Self* self, const ReplicaActor& replica, const ReplicaQuestion& question,
                  std::function<void(const ReplicaAnswer&)> done) {
   auto failed = [done](const caf::error& e) { done(ReplicaAnswer(e)); };
-  auto ask = [&](const auto& message, auto answer) {
+  auto ask_of = [&](const auto& actor, const auto& message, auto answer) {
     using Expected = decltype(answer);
-    self->request(replica, caf::infinite, message)
+    self->request(actor, caf::infinite, message)
         .then([done](const Expected& a) { done(ReplicaAnswer(a)); }, failed);
   };
+  auto ask = [&](const auto& message, auto answer) { ask_of(replica, message, answer); };
   if (auto* status = std::get_if<StatusRequest>(&question))
     ask(*status, StatusPtr());
   else if (auto* init = std::get_if<Bootstrap>(&question))
@@ -391,6 +417,8 @@ void ask_replica(Self* self, const ReplicaActor& replica, const ReplicaQuestion&
     ask(*digest, DigestAnswer());
   else if (auto* admin = std::get_if<AdminCall>(&question))
     ask(*admin, AdminAnswer());
+  else if (auto* next = std::get_if<NextExportPart>(&question))
+    ask_of(next->exporter, caf::get_atom::value, ExportPart());
   else
     ask(std::get<BuildSnapshot>(question), SnapshotManifest());
 }

@@ -108,7 +108,7 @@ void ClientSocket::retry(std::span<char> buffer) {
 }
 
 bool ClientSocket::stalled() const {
-  return (waits_for_ & EPOLLOUT) != 0 && idle_time() >= ClientConnection::kStallLimit;
+  return (waits_for_ & EPOLLOUT) != 0 && idle_time() >= connection_.stall_limit();
 }
 
 bool ClientSocket::deadlocked() const {

@@ -96,6 +96,8 @@ bool ClientConnection::take_request_step(std::uint64_t slot, const RedisCommand&
     block(slot, std::move(*blocking), terms);
   } else if (auto* wanted = std::get_if<Subscribe>(&step)) {
     subscribe(slot, std::move(*wanted), terms);
+  } else if (const auto* rdb = std::get_if<SendRdb>(&step)) {
+    send_rdb(slot, command, *rdb, terms);
   } else {
     return false;
   }

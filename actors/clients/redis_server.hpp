@@ -13,6 +13,7 @@
 #include <tl/expected.hpp>
 
 #include "actors/clients/admission.hpp"
+#include "actors/exporter/exporter.hpp"
 #include "actors/interfaces.hpp"
 #include "messages/resp_parser.hpp"
 #include "messages/stage_times.hpp"
@@ -45,6 +46,8 @@ struct RedisOptions {
   std::function<std::uint64_t()> allocated_bytes;
   /// For SHUTDOWN: begins a graceful shutdown of the node. Empty: clients cannot.
   std::function<void()> shut_down;
+  /// For SYNC. Empty: clients cannot.
+  StartExport start_export;
   std::shared_ptr<StageTimes> stages;  // null: nothing is measured
   std::shared_ptr<const NodeTls> tls;  // null: TCP
 };

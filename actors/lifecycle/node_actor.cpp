@@ -143,6 +143,10 @@ void NodeState::serve(OpenedReplica opened) {
   options.raft.seed += services++;
   if (const auto users = opened.machine->traits().users; users && plan.redis.environment)
     users->watch([acl = plan.redis.environment->acl](auto newest) { acl->set_users(std::move(newest)); });
+  if (plan.serve_redis)
+    plan.redis.start_export = exports_of(
+        self->system(), *opened.machine,
+        {std::to_string(plan.seed) + ":" + std::to_string(life), log, options.on_background_thread});
   auto parts = spawn_replica(self->system(), std::move(opened), std::move(options), plan.mode, epoch);
   replica = parts.raft;
   static constexpr const char* kNames[] = {"log store", "state machine", "snapshot builder", "adaptor",

@@ -29,7 +29,7 @@ struct NodeStart {
   ReplicaOptions replica;  // without make_peer the node reaches its peers over TCP
   SpawnMode mode = SpawnMode::own_thread;
   std::uint64_t epoch = 1;
-  std::uint64_t seed = 1;  // jitter of reconnecting
+  std::uint64_t seed = 1;  // jitter of reconnecting, and the end marks of exports
   std::string bind_address;
   /// Embedded replicas may do without: a cluster of one has no peers, and its application speaks to it in
   /// messages.

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "node/commands/export/export.hpp"
 #include "node/commands/import/import.hpp"
 #include "node/commands/run.hpp"
 #include "node/commands/status/status.hpp"
@@ -113,6 +114,8 @@ std::optional<int> run_subcommand(const std::vector<std::string>& arguments) {
   RecoverArguments recover;
   ImportArguments imported;
   define_access(define_import(app, imported), imported.access);
+  ExportArguments exported;
+  define_access(define_export(app, exported), exported.access);
   define_inspect(app, inspect);
   define_backup(app, backup);
   define_restore(app, restore);
@@ -140,6 +143,8 @@ std::optional<int> run_subcommand(const std::vector<std::string>& arguments) {
     return report(run_inspect(inspect));
   if (app.got_subcommand("backup"))
     return report(run_backup(backup));
+  if (app.got_subcommand("export"))
+    return report(run_export(exported));
   if (app.got_subcommand("import"))
     return report(run_import(imported));
   if (app.got_subcommand("restore"))

@@ -12,7 +12,7 @@ inline constexpr int kExitDamaged = 6;
 inline constexpr int kExitTornWrite = 7;
 /// Another process has the directory.
 inline constexpr int kExitInUse = 8;
-/// backup: the node cannot be reached, or says no.
+/// backup, export: the node cannot be reached, or says no.
 inline constexpr int kExitNoAnswer = 9;
 /// recover: nothing was done, because the operator did not confirm.
 inline constexpr int kExitNotConfirmed = 10;

@@ -64,8 +64,8 @@ LAYERS = {
     "statemachine": ["engine", "transaction", "types", "scripting", "commands", "redis", "simple", "backup"],
     "statemachine/commands": ["common", "acl", "strings", "bitmaps", "hyperloglog", "hashes", "lists", "sets", "sorted_sets",
                               "geo", "streams", "dump", "keys", "scripting"],
-    "actors": ["runtime", "net", "log_store", "state_machine", "snapshot_builder", "peers", "clients", "raft_core",
-               "lifecycle"],
+    "actors": ["runtime", "net", "log_store", "state_machine", "snapshot_builder", "exporter", "peers", "clients",
+               "raft_core", "lifecycle"],
 }
 # Single files that may include more than their folder.
 EXTRA = {

@@ -10,6 +10,7 @@
 #include "statemachine/commands/command_rows_node.hpp"
 #include "statemachine/commands/command_rows_sentinel.hpp"
 #include "statemachine/commands/command_rows_session.hpp"
+#include "statemachine/commands/command_rows_sync.hpp"
 #include "statemachine/commands/command_table.hpp"
 #include "statemachine/commands/common/command_groups.hpp"
 #include "statemachine/commands/common/text.hpp"
@@ -30,6 +31,7 @@ std::vector<CommandSpec> declared_commands() {
       {command_rows::kNode},
       {command_rows::kSentinel},
       {command_rows::kInstruments},
+      {command_rows::kSync},
       {string_write_commands()},
       {string_read_commands()},
       {number_commands()},

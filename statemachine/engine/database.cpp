@@ -218,6 +218,7 @@ void Database::close() {
   if (db_)
     storage::JobPace::end(*db_);  // before the mutex: a snapshot's flush holds it
   const std::lock_guard lock(slot_->mutex);
+  for (const auto* pin : std::exchange(slot_->pins, {})) db_->ReleaseSnapshot(pin);
   slot_->db = nullptr;
   scrub_.reset();
   db_.reset();

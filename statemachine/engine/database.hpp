@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "messages/ids.hpp"
 #include "messages/rocksdb_stats.hpp"
@@ -46,6 +47,8 @@ struct DatabaseSlot {
   rocksdb::DB* db = nullptr;  // null: closed
   /// Counts openings: a table's name says nothing about its content from one to the next.
   std::uint64_t generation = 0;
+  /// Snapshots of `db` that other threads hold (pinned_state.hpp). Closing releases them.
+  std::vector<const rocksdb::Snapshot*> pins;
   DatabaseOptions options;            // constant
   std::shared_ptr<rocksdb::Env> env;  // constant; the one that `db` uses
   /// Brings what is applied to the database; to be called without `mutex`. Empty once the machine is gone.

@@ -23,6 +23,8 @@ class Env;
 
 namespace kiwi {
 
+struct DatabaseSlot;
+
 struct RedisMachineOptions {
   std::string dir;  // DIR/data; made when missing
   rocksdb::Env* env =
@@ -118,6 +120,8 @@ class RedisMachine final : public StateMachine {
   Result<void> finish_install() override;
   /// The newest one in DIR/snapshots/built.
   Result<std::optional<SnapshotMeta>> get_current_snapshot() override;
+  /// For export_rdb(), on any thread. It may outlive the machine.
+  std::shared_ptr<DatabaseSlot> database() const;
 
  private:
   struct Impl;

@@ -64,6 +64,8 @@ Result<std::unique_ptr<SnapshotBuilder>> RedisMachine::get_snapshot_builder() {
   return std::make_unique<CheckpointBuilder>(impl_->database->slot());
 }
 
+std::shared_ptr<DatabaseSlot> RedisMachine::database() const { return impl_->database->slot(); }
+
 Result<std::string> RedisMachine::begin_receiving_snapshot(const SnapshotMeta& meta) {
   auto folder = storage::incoming_folder(impl_->directory(), meta.snapshot_id);
   if (auto made = storage::snapshot_files(impl_->database->slot()->env.get())->make_folder(folder); !made)

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "statemachine/engine/overlay.hpp"
+#include "statemachine/engine/pinned_state.hpp"
 #include "statemachine/engine/storage_failure.hpp"
 
 namespace kiwi {
@@ -67,12 +68,22 @@ std::optional<CollectionParts> parse_collection(ValueType type, const Bytes& pay
 
 Collection::Collection(Overlay& rows, Budget& budget, std::uint8_t database,
                        const data_format::Record& record)
-    : rows_(rows), budget_(budget), keyspace_(rows.state().databases[database].id), meta_(record.meta) {
-  if (record.payload.empty()) {
+    : rows_(&rows), budget_(budget), keyspace_(rows.state().databases[database].id), meta_(record.meta) {
+  load(record.payload);
+}
+
+Collection::Collection(PinnedState& rows, Budget& budget, std::uint8_t database,
+                       const data_format::Record& record)
+    : pinned_(&rows), budget_(budget), keyspace_(rows.state().databases[database].id), meta_(record.meta) {
+  load(record.payload);
+}
+
+void Collection::load(const Bytes& payload) {
+  if (payload.empty()) {
     set_roots(std::vector<Page>(trees_of(meta_.type)));
     return;
   }
-  auto parts = parse_collection(meta_.type, record.payload);
+  auto parts = parse_collection(meta_.type, payload);
   if (!parts)
     throw_corruption("the record of a collection cannot be decoded");
   pages_ = parts->pages;
@@ -136,15 +147,15 @@ void Collection::copy_below(const Page& page, Collection& source) {
 }
 
 Page Collection::read_page(std::uint64_t number) {
-  Page page(rows_.read_page(id_of(number)));
+  Page page(rows_ != nullptr ? rows_->read_page(id_of(number)) : pinned_->read_page(id_of(number)));
   budget_.work(kPageSteps + page.bytes().size() / (2 * kBytesPerStep));
   return page;
 }
 
 void Collection::store(std::uint64_t number, const Page& page, bool is_new) {
   if (meta_.version == 0)
-    meta_.version = rows_.new_version();
-  charge_row(budget_, page.bytes().size(), rows_.write_page(id_of(number), page.bytes(), is_new));
+    meta_.version = rows_->new_version();
+  charge_row(budget_, page.bytes().size(), rows_->write_page(id_of(number), page.bytes(), is_new));
 }
 
 void Collection::write_page(std::uint64_t number, const Page& page) { store(number, page, false); }
@@ -157,7 +168,7 @@ std::uint64_t Collection::add_page(const Page& page) {
 
 void Collection::free_page(std::uint64_t number) {
   --pages_.in_use;
-  charge_row(budget_, 0, rows_.erase_page(id_of(number)));
+  charge_row(budget_, 0, rows_->erase_page(id_of(number)));
 }
 
 }  // namespace kiwi

@@ -19,6 +19,7 @@
 namespace kiwi {
 
 class Overlay;
+class PinnedState;
 
 /// How many trees a value of this type has. Part of the format.
 constexpr std::size_t trees_of(data_format::ValueType type) {
@@ -43,6 +44,8 @@ class Collection final : private PageStore {
  public:
   /// With an empty payload: a new one of record.meta.type.
   Collection(Overlay& rows, Budget& budget, std::uint8_t database, const data_format::Record& record);
+  /// The same, only to be read.
+  Collection(PinnedState& rows, Budget& budget, std::uint8_t database, const data_format::Record& record);
   Collection(const Collection&) = delete;
   Collection& operator=(const Collection&) = delete;
   ~Collection() override = default;
@@ -74,12 +77,15 @@ class Collection final : private PageStore {
   void free_page(std::uint64_t number) override;
   void changed() override { changed_ = true; }
   void work(std::uint64_t steps) override { budget_.work(steps); }
+  void load(const Bytes& payload);
   void set_roots(std::vector<Page> roots);
   void copy_below(const Page& page, Collection& source);
   void store(std::uint64_t number, const Page& page, bool is_new);
   data_format::PageId id_of(std::uint64_t number) const { return {keyspace_, meta_.version, number}; }
 
-  Overlay& rows_;
+  // One of the two.
+  Overlay* rows_ = nullptr;
+  PinnedState* pinned_ = nullptr;
   Budget& budget_;
   data_format::KeyspaceId keyspace_;
   data_format::Meta meta_;

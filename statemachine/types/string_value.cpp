@@ -33,7 +33,7 @@ StringValue::StringValue(Transaction& tx, std::string_view key, std::optional<Re
   expire_at_ms_ = record->meta.expire_at_ms;
   if (record->meta.encoding == StringEncoding::chunked) {
     chunks_ = &tx.open(key, ValueType::string);
-    size_ = read_big_endian(chunks_->header(), kStringLengthBytes);
+    size_ = chunked_size(*chunks_);
   } else {
     plain_ = std::move(record->payload);
     size_ = plain_.size();
@@ -129,6 +129,25 @@ void StringValue::write_chunks(std::uint64_t offset, std::string_view bytes) {
       tree.put(key, chunk);
     offset += part.size();
     bytes.remove_prefix(part.size());
+  }
+}
+
+std::uint64_t chunked_size(const Collection& chunks) {
+  return read_big_endian(chunks.header(), kStringLengthBytes);
+}
+
+void for_each_piece(const Collection& chunks, const std::function<void(std::string_view)>& visit) {
+  const auto size = chunked_size(chunks);
+  auto chunk = chunks.tree().at(0);
+  std::string piece;
+  for (std::uint64_t offset = 0; offset < size; offset += kChunkBytes) {
+    piece.clear();
+    if (chunk.valid() && chunk.key() == chunk_key(offset)) {
+      piece = chunk.value();
+      chunk.next();
+    }
+    piece.resize(std::min(kChunkBytes, size - offset));
+    visit(piece);
   }
 }
 

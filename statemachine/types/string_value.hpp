@@ -66,6 +66,11 @@ class StringValue {
   Collection* chunks_ = nullptr;  // null: it is plain
 };
 
+/// The length of a chunked string.
+std::uint64_t chunked_size(const Collection& chunks);
+/// All its bytes in order, the zeros too, at most kChunkBytes at a time.
+void for_each_piece(const Collection& chunks, const std::function<void(std::string_view)>& visit);
+
 /// The whole value. Nothing: there is no such key. Throws WRONGTYPE.
 std::optional<Bytes> read_string(Transaction& tx, std::string_view key);
 

@@ -81,6 +81,8 @@ TESTS = [
     Test("all_threads_at_work", 600, in_quick=False),
     Test("inspect_directory", 240, in_quick=False),
     Test("backup_restore", 240, in_quick=False),
+    Test("export_rdb", 400, in_quick=False),
+    Test("export_waits", 600, in_quick=False, lane="waits", full_only=True),
     Test("restore_removed_ids", 120, in_quick=False),
     Test("io_errors", 240, in_quick=False),
     Test("many_tables", 600, in_quick=False),

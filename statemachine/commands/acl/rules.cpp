@@ -22,7 +22,7 @@ constexpr const char* kUnknownName = "Unknown command or category name in ACL";
 /// Commands of Redis that Kiwi lacks. Rules that were written for Redis name them, mostly to deny them.
 constexpr std::string_view kAbsentCommands =
     "asking bgrewriteaof bgsave debug failover lastsave lolwut migrate module pfdebug pfselftest psync "
-    "replconf replicaof restore-asking save slaveof sync client|caching client|getredir client|tracking "
+    "replicaof restore-asking save slaveof client|caching client|getredir client|tracking "
     "client|trackinginfo config|rewrite memory|doctor memory|malloc-stats memory|purge memory|stats "
     "script|debug";
 

@@ -2,6 +2,7 @@
 
 #include <liblzf/lzf.h>
 
+#include <algorithm>
 #include <limits>
 
 #include "messages/limits.hpp"
@@ -76,7 +77,18 @@ std::vector<std::string> Reader::packed(Packing packing, WorkingMemory& memory) 
 void Writer::raw(std::string_view bytes) {
   budget_.hold(bytes.size());
   budget_.work_on_bytes(bytes.size());
+  while (sink_ && bytes_.size() + bytes.size() > kPartBytes) {
+    const auto part = bytes.substr(0, kPartBytes - std::min(kPartBytes, bytes_.size()));
+    bytes_ += part;
+    bytes.remove_prefix(part.size());
+    flush();
+  }
   bytes_ += bytes;
+}
+
+void Writer::flush() {
+  sink_(bytes_);
+  bytes_.clear();
 }
 
 void Writer::little_endian(std::uint64_t number, std::size_t bytes) {

@@ -6,6 +6,7 @@
 //   string:  length, bytes  |  c0 i8  |  c1 le16  |  c2 le32  |  c3, length, length when expanded, LZF data
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -67,13 +68,20 @@ class Reader : public ByteReader {
 /// only.
 class Writer {
  public:
+  using Sink = std::function<void(std::string_view)>;
+  static constexpr std::size_t kPartBytes = 128u << 10;
+
   explicit Writer(Budget& budget) : budget_(budget) {}
+  /// Keeps only what `sink` has not got yet, which it gets in parts of about kPartBytes.
+  Writer(Budget& budget, Sink sink) : budget_(budget), sink_(std::move(sink)) {}
 
   void raw(std::string_view bytes);
   void little_endian(std::uint64_t number, std::size_t bytes);
   void type(Type type) { little_endian(static_cast<std::uint8_t>(type), 1); }
   void length(std::uint64_t number);
   void string(std::string_view text);
+  /// Requires a sink. Calls it even if there is nothing.
+  void flush();
 
   Budget& budget() const { return budget_; }
   std::string_view bytes() const { return bytes_; }
@@ -81,6 +89,7 @@ class Writer {
 
  private:
   Budget& budget_;
+  Sink sink_;
   std::string bytes_;
 };
 

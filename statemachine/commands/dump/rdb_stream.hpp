@@ -24,7 +24,7 @@ namespace kiwi::rdb {
 inline constexpr std::uint64_t kDeletedEntry = 1;
 inline constexpr std::uint64_t kCommonFields = 2;
 
-/// With its type, in the second form.
+/// In the second form.
 void write_stream(Collection& collection, Writer& out);
 
 }  // namespace kiwi::rdb

@@ -1,5 +1,3 @@
-#include <algorithm>
-
 #include "statemachine/commands/dump/rdb_stream.hpp"
 #include "statemachine/types/stream_group.hpp"
 
@@ -8,6 +6,8 @@ namespace {
 
 /// Redis' default.
 constexpr std::uint64_t kNodeEntries = 100;
+/// A node is built in memory, so it also ends with the entry that takes it to this size.
+constexpr std::uint64_t kNodeBytes = 256u << 10;
 /// The most that an element of a listpack takes besides its text.
 constexpr std::uint64_t kElementOverheadBytes = 10;
 
@@ -35,6 +35,14 @@ void add_entry(StreamId offset, std::span<const std::string_view> pairs, bool co
     if (!common || i % 2 == 1)
       node.add(pairs[i]);
   node.add_integer(common ? 3 + pairs.size() / 2 : 4 + pairs.size());
+}
+
+/// Passes the entries that make up the next node, and gives their number.
+std::uint64_t pass_node(Tree::Cursor& at) {
+  std::uint64_t count = 0;
+  for (std::uint64_t bytes = 0; at.valid() && count < kNodeEntries && bytes < kNodeBytes; at.next(), ++count)
+    bytes += at.value().size();
+  return count;
 }
 
 /// Of `count` entries from `at` on, which it passes. The first one gives the base ID and the common fields.
@@ -88,10 +96,10 @@ void write_group(const StreamGroup& group, Writer& out) {
 
 void write_stream(Collection& collection, Writer& out) {
   const Stream stream(collection);
-  out.type(Type::stream_2);
-  out.length((stream.size() + kNodeEntries - 1) / kNodeEntries);
-  for (auto at = stream.at(0); at.valid();)
-    write_node(at, std::min(kNodeEntries, stream.size() - at.rank()), out);
+  std::uint64_t nodes = 0;
+  for (auto at = stream.at(0); at.valid(); ++nodes) pass_node(at);
+  out.length(nodes);
+  for (auto at = stream.at(0), ahead = at; at.valid();) write_node(at, pass_node(ahead), out);
   const auto history = stream.history();
   out.length(stream.size());
   write_id(history.last_id, out);

@@ -1,10 +1,11 @@
 // Writes each type in its plain form, a count and the elements. Redis packs small values as it loads them.
 
+#include "statemachine/commands/dump/write_value.hpp"
+
 #include <bit>
 
 #include "statemachine/commands/dump/rdb_stream.hpp"
 #include "statemachine/commands/dump/rdb_value.hpp"
-#include "statemachine/types/hash.hpp"
 #include "statemachine/types/list.hpp"
 #include "statemachine/types/set.hpp"
 #include "statemachine/types/sorted_set.hpp"
@@ -14,19 +15,16 @@ namespace kiwi::rdb {
 namespace {
 
 void write_list(const List& list, Writer& out) {
-  out.type(Type::list);
   out.length(list.size());
   for (auto at = list.at(0); at.valid(); at.next()) out.string(at.value());
 }
 
 void write_set(const Set& set, Writer& out) {
-  out.type(Type::set);
   out.length(set.size());
   for (auto at = set.members().at(0); at.valid(); at.next()) out.string(Set::member_at(at));
 }
 
 void write_hash(const Hash& hash, Writer& out) {
-  out.type(Type::hash);
   out.length(hash.size());
   hash.for_each([&](std::string_view field, std::string_view value) {
     out.string(field);
@@ -36,7 +34,6 @@ void write_hash(const Hash& hash, Writer& out) {
 
 /// From the highest score down, which Redis loads fastest.
 void write_sorted_set(const SortedSet& set, Writer& out) {
-  out.type(Type::zset_2);
   out.length(set.size());
   for (auto at = set.at(set.size() - 1); at.valid(); at.previous()) {
     out.string(SortedSet::member_at(at));
@@ -44,24 +41,63 @@ void write_sorted_set(const SortedSet& set, Writer& out) {
   }
 }
 
+void write_chunked_string(const Collection& chunks, Writer& out) {
+  const auto size = chunked_size(chunks);
+  out.budget().expect_bytes(size);
+  out.length(size);
+  for_each_piece(chunks, [&](std::string_view piece) { out.raw(piece); });
+}
+
 }  // namespace
 
-void write_value(Transaction& tx, std::string_view key, ValueType type, Writer& out) {
+Type written_type(ValueType type) {
   switch (type) {
     case ValueType::string:
-      out.type(Type::string);
-      return out.string(read_string(tx, key).value_or(Bytes()).view());
+      break;
     case ValueType::list:
-      return write_list(List(tx.open(key, type)), out);
+      return Type::list;
     case ValueType::set:
-      return write_set(Set(tx.open(key, type)), out);
+      return Type::set;
     case ValueType::hash:
-      return write_hash(Hash(tx.open(key, type)), out);
+      return Type::hash;
     case ValueType::zset:
-      return write_sorted_set(SortedSet(tx.open(key, type)), out);
+      return Type::zset_2;
     case ValueType::stream:
-      return write_stream(tx.open(key, type), out);
+      return Type::stream_2;
   }
+  return Type::string;
+}
+
+void write_collection(Collection& collection, Writer& out) {
+  switch (collection.type()) {
+    case ValueType::string:
+      return write_chunked_string(collection, out);
+    case ValueType::list:
+      return write_list(List(collection), out);
+    case ValueType::set:
+      return write_set(Set(collection), out);
+    case ValueType::hash:
+      return write_hash(Hash(collection), out);
+    case ValueType::zset:
+      return write_sorted_set(SortedSet(collection), out);
+    case ValueType::stream:
+      return write_stream(collection, out);
+  }
+}
+
+void write_value(Transaction& tx, std::string_view key, ValueType type, Writer& out) {
+  out.type(written_type(type));
+  if (type == ValueType::string)
+    if (const auto record = tx.get(key).value_or(Record()); !data_format::is_collection(record.meta))
+      return out.string(record.payload.view());
+  write_collection(tx.open(key, type), out);
+}
+
+void write_libraries(const Hash& libraries, Writer& out) {
+  libraries.for_each([&](std::string_view /*name*/, std::string_view text) {
+    out.little_endian(kLibraryOpcode, 1);
+    out.string(text);
+  });
 }
 
 }  // namespace kiwi::rdb

@@ -6,6 +6,8 @@
 // All else is learnt by loading the library. A dump is, for each library, f5 | its text as an RDB string; and
 // then the end of any DUMP payload.
 
+#include "statemachine/commands/scripting/functions.hpp"
+
 #include <algorithm>
 #include <set>
 
@@ -13,15 +15,14 @@
 #include "statemachine/commands/common/scan_options.hpp"
 #include "statemachine/commands/common/text.hpp"
 #include "statemachine/commands/dump/payload.hpp"
+#include "statemachine/commands/dump/write_value.hpp"
 #include "statemachine/commands/scripting/invoke.hpp"
 #include "statemachine/types/hash.hpp"
 
 namespace kiwi {
 namespace {
 
-constexpr std::string_view kLibrariesKey = "libraries";
 constexpr std::string_view kFunctionsKey = "functions";
-constexpr std::uint8_t kLibraryOpcode = 0xf5;
 
 Hash system_hash(Transaction& tx, std::string_view key) {
   return Hash(InDatabase(tx, kSystemDatabase)->open(key, Hash::kType));
@@ -193,10 +194,7 @@ Reply function_stats(Transaction& tx, const RedisCommand& /*command*/) {
 
 Reply function_dump(Transaction& tx, const RedisCommand& /*command*/) {
   rdb::Writer out(tx.budget());
-  system_hash(tx, kLibrariesKey).for_each([&](std::string_view /*name*/, std::string_view text) {
-    out.little_endian(kLibraryOpcode, 1);
-    out.string(text);
-  });
+  rdb::write_libraries(system_hash(tx, kLibrariesKey), out);
   return Reply::bulk(rdb::finish_payload(out));
 }
 
@@ -204,7 +202,7 @@ std::vector<std::string> read_dumped_libraries(Budget& budget, std::string_view 
   std::vector<std::string> texts;
   try {
     for (rdb::Reader in(rdb::checked_content(payload), budget); in.left() != 0;) {
-      if (in.byte() != kLibraryOpcode)
+      if (in.byte() != rdb::kLibraryOpcode)
         fail("ERR given type is not a function");
       budget.hold(kReplyValueBytes + texts.emplace_back(in.string()).size());
     }

@@ -8,3 +8,4 @@ kiwi_test(node_test
     repeat_limit_test.cpp
   LINK kiwi::node_log kiwi::node_options)
 kiwi_test(import_test SOURCES import_test.cpp LINK kiwi::node_import)
+kiwi_test(export_test SOURCES sync_reply_test.cpp LINK kiwi::node_commands)

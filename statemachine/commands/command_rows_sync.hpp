@@ -1,0 +1,30 @@
+#pragma once
+
+// Rows of the command table: the part of Redis' replication protocol that fetches an RDB file.
+
+#include "statemachine/commands/common/command_spec.hpp"
+
+namespace kiwi::command_rows {
+
+inline constexpr CommandSpec kSync[] = {
+    {.name = "replconf",
+     .arity = -1,
+     .place = CommandPlace::connection,
+     .flags = kFlagAdmin | kFlagNoscript | kFlagLoading | kFlagStale | kFlagAllowBusy,
+     .categories = "@admin @slow @dangerous",
+     .summary = "Says what the connection wants from SYNC.",
+     .since = "3.0.0",
+     .group = "server",
+     .complexity = "O(1)"},
+    {.name = "sync",
+     .arity = 1,
+     .place = CommandPlace::connection,
+     .flags = kFlagAdmin | kFlagNoscript | kFlagNoMulti,
+     .categories = "@admin @slow @dangerous",
+     .summary = "Sends one consistent state as an RDB file, and closes the connection.",
+     .since = "1.0.0",
+     .group = "server",
+     .complexity = "O(N) in the background with N the size of the data"},
+};
+
+}  // namespace kiwi::command_rows
