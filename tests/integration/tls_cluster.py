@@ -131,7 +131,8 @@ def stock_clients_get_through_a_fail_over(options):
         expect(b"tls-port" in leader.call("CLUSTER", "SHARDS")[0][3][0], "CLUSTER SHARDS names no tls-port")
         access = {"password": PASSWORD, "ssl": True, "ssl_ca_certs": pki.peers_ca.cert, "ssl_certfile": pki.client.cert,
                   "ssl_keyfile": pki.client.key, "socket_timeout": 20}
-        addresses = [("127.0.0.1", node.redis_port) for node in cluster.nodes]
+        # The leader last: redis-py 4.3 cannot open a further startup node once it is running (see redirect.py).
+        addresses = [("127.0.0.1", node.redis_port) for node in [*cluster.followers(leader), leader]]
         clients = {"cluster": redis.RedisCluster(startup_nodes=[redis.cluster.ClusterNode(*a) for a in addresses],
                                                  dynamic_startup_nodes=False, **access),
                    "sentinel": redis.Sentinel(addresses, sentinel_kwargs=access, **access).master_for("mymaster")}
