@@ -10,6 +10,7 @@
 #include "statemachine/commands/common/arguments.hpp"
 #include "statemachine/commands/common/handler.hpp"
 #include "statemachine/commands/streams/id_text.hpp"
+#include "statemachine/commands/streams/read_progress.hpp"
 #include "statemachine/commands/streams/stream_lookup.hpp"
 #include "statemachine/commands/streams/stream_replies.hpp"
 
@@ -187,7 +188,14 @@ Reply xclaim(Transaction& tx, const RedisCommand& command) {
     ids.push_back(*id);
   }
   const auto options = to_claim_options(command, kFirstIdAt + ids.size(), tx);
-  group.set_position({std::max(group.position().last_id, options.last_id), group.position().entries_read});
+  // The source of a live import sends each entry that XREADGROUP gave as such a claim, and Redis 7.0 does not
+  // add how many the group has read.
+  const auto position = group.position();
+  const bool is_imported_read =
+      tx.is_expiry_held() && ids.size() == 1 && ids[0] == options.last_id && ids[0] > position.last_id;
+  group.set_position(is_imported_read
+                         ? streams::ReadProgress(group.stream()).advanced(position, ids[0])
+                         : GroupPosition{std::max(position.last_id, options.last_id), position.entries_read});
   Claim claim(tx, command, group, options);
   for (const auto id : ids) claim.attempt(id);
   return claim.take_reply();

@@ -83,7 +83,7 @@ def _stream_value(reply, exact):
         return {name: value for name, value in _fields(flat).items() if name in names}
 
     stream = some(reply, "length", "last-generated-id", "max-deleted-entry-id", "entries-added", "entries", "groups")
-    stream["groups"] = [some(group, "name", "last-delivered-id", "pending", "consumers", exact and "entries-read")
+    stream["groups"] = [some(group, "name", "last-delivered-id", "pending", "consumers", "entries-read")
                         for group in stream["groups"]]
     for group in stream["groups"]:
         group["consumers"] = [some(each, "name", "pending", exact and "seen-time") for each in group["consumers"]]
@@ -111,8 +111,7 @@ def _keys(connection):
 def contents(connection, exact=True):
     """{(database, key): (type, expiry time, value)}, and {("library", name): code}.
 
-    Without `exact`, streams lack what Redis does not send to its replicas: when a consumer was last seen, and how many
-    entries a group has read."""
+    Without `exact`, streams lack what Redis does not send to its replicas: when a consumer was last seen."""
     found = {}
     for database in range(DATABASES):
         run_all(connection, [["SELECT", database]])
