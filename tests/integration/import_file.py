@@ -93,6 +93,8 @@ def bad_files_write_nothing(options):
     rejected(options.folder, STORAGE_FAILURE, "not a regular file")
     expect_equal(node.call("DBSIZE"), 0, "keys after files that were rejected")
     command("import", "--rdb", options.file, exit_code=BAD_USAGE)
+    refused = command("import", "--rdb", options.file, "--address", "redis://u:secret@127.0.0.1:1", exit_code=BAD_USAGE)
+    expect("--address" in refused and "secret" not in refused, refused)
     expect_in("can import", command("import", "--rdb", options.file, "--check"))
 
 

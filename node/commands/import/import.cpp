@@ -6,15 +6,16 @@
 #include "messages/parse_address.hpp"
 #include "node/commands/import/sources.hpp"
 #include "node/flag_values.hpp"
-#include "node/text.hpp"
 
 namespace kiwi {
 namespace migration {
 
 Target open_target(const ImportArguments& arguments) {
   const auto address = parse_host_port(arguments.address.substr(0, arguments.address.find('@')));
-  if (!address)
-    throw ImportError(kExitUsage, "--address: " + printable(address.error()));
+  if (!address)  // not quoted: it may be a URL with a password
+    throw ImportError(kExitUsage,
+                      "--address is not HOST:REDISPORT; an IPv6 address goes in brackets, and a login in "
+                      "--user and --pass");
   return {*address, arguments.access, std::chrono::seconds(arguments.timeout_s)};
 }
 
