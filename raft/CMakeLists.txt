@@ -5,6 +5,7 @@ kiwi_library(raft
     log_sizes.cpp
     membership_steps.cpp
     membership_words.cpp
+    overlap.cpp
     progress.cpp
     promotion.cpp
     stall_watch.cpp

@@ -58,8 +58,8 @@ class Core {
   /// The local clock, Unix milliseconds; call before inputs whenever it moved. It may jump: only stamps and
   /// replies to heartbeats use it, never a time-out.
   void set_clock(std::uint64_t unix_ms);
-  /// The same, and the steady clock, which counts also while the process, or its machine, sleeps: leases and
-  /// promises are measured with it (Options::lease). Read both after the input came, not before: a read is
+  /// The same, and the steady clock, which counts also while the process, or its machine, sleeps: leases,
+  /// promises and round trips are measured with it. Read both after the input came, not before: a read is
   /// true for some moment after that. A steady time that goes back counts as one that stands still.
   void set_clock(std::uint64_t unix_ms, std::uint64_t steady_us);
   /// One unit of logical time.
@@ -86,6 +86,8 @@ class Core {
   void serving_reads(bool serving) { serving_reads_ = serving; }
   /// A round waits for those answers: once they are there, take_output() has something to send.
   bool round_waits() const;
+  /// A round or an append waits for this steady time (raft/overlap.hpp): call set_clock() and take_output().
+  std::optional<std::uint64_t> overlap_due_us() const;
   /// Leader: commits come soon, so new entries wait for the answers to those before, and for what their
   /// clients ask next: within Options::hold_back_bytes, and for a tick at the most.
   void gather_rounds(bool on) { gathers_rounds_ = on; }

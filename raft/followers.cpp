@@ -13,7 +13,7 @@ namespace kiwi::raft {
 namespace {
 /// With this many appends on their way (one being synced over there, others waiting behind it) a small
 /// backlog waits for the next answer: fewer and larger messages, and the follower's disk is busy all the
-/// same.
+/// same. Not so where they are on their way because the follower is far (raft/overlap.hpp).
 constexpr std::size_t kEnoughInflight = 4;
 constexpr std::uint64_t kSmallBacklogBytes = 64u << 10;
 /// Reads of old entries for followers, all together.
@@ -236,6 +236,7 @@ void Core::handle(NodeId from, const AppendResponse& m) {
   Progress* p = response_from(from, m.term, m.round, m.clock_ms);
   if (p == nullptr)
     return;
+  p->overlap().answered(m.sequence, steady_us_);
   if (m.success) {
     KIWI_ASSERT(m.match <= log_.last().index, "a follower acknowledges more than there is");
     const bool returns = p->state() == ProgressState::probe;
@@ -322,7 +323,8 @@ std::uint64_t Core::may_leave_for(const Progress& p) const {
       return 0;
   }
   const bool gathers = p.inflight() >= kEnoughInflight && log_.cached(p.next()) &&
-                       log_.bytes_after(p.next() - 1) < kSmallBacklogBytes;
+                       log_.bytes_after(p.next() - 1) < kSmallBacklogBytes &&
+                       !p.overlap().allows(p.inflight(), steady_us_);
   return gathers ? 0 : options_.max_append_bytes;
 }
 
@@ -407,6 +409,7 @@ void Core::send_entries(Progress& p, std::vector<Entry> entries, std::uint64_t b
   m.round = reads_.round();
   const Index last = m.previous.index + entries.size();
   m.sequence = p.sent(m.previous.index, last, bytes, now_ticks_);
+  p.overlap().sent(m.sequence, steady_us_);
   m.entries = std::move(entries);
   p.commit_sent(std::min(commit_, last));
   p.ask_round(m.round);

@@ -35,7 +35,7 @@ class LeaderLease {
   void end() { until_us_ = 0; }
   /// Rounds are numbered upwards within a term.
   void round_begins(std::uint64_t round, std::uint64_t now_us);
-  /// A majority of the voters answered `round`.
+  /// A majority of the voters answered `round`. Later rounds that are on their way extend nothing.
   void round_answered(std::uint64_t round, std::uint64_t now_us, std::uint64_t promise_us);
   /// For the rest of the term: somebody was asked to stand, and voters will not keep their promise for that
   /// one. The question may be on its way for as long as it likes, so no later round can take this back.

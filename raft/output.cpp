@@ -21,7 +21,7 @@ Output Core::take_output() {
     advance_transfer();
     if (round_waits()) {
       KIWI_MARK("read.round_waited");
-    } else if (reads_.wants_round()) {
+    } else if (reads_.wants_round(steady_us_)) {
       ++counters_.read_rounds;
       begin_round();
     }
@@ -44,6 +44,22 @@ Output Core::take_output() {
   Output out = std::move(out_);
   out_ = Output{};
   return out;
+}
+
+std::optional<std::uint64_t> Core::overlap_due_us() const {
+  if (role_ != Role::leader)
+    return std::nullopt;
+  std::optional<std::uint64_t> first_us;
+  // What is due already, and has not left, waits for something else than time.
+  const auto consider = [&](std::optional<std::uint64_t> due_us) {
+    if (due_us && *due_us > steady_us_)
+      first_us = std::min(*due_us, first_us.value_or(*due_us));
+  };
+  consider(reads_.overlap_due_us());
+  for (const Progress& p : progress_)
+    if (p.next() <= let_go_ && !p.extra())
+      consider(p.overlap().next_us(p.inflight()));
+  return first_us;
 }
 
 /// What came together leaves together: see Options::hold_back_bytes.

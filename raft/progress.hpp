@@ -11,6 +11,7 @@
 #include "messages/ids.hpp"
 #include "messages/snapshot_meta.hpp"
 #include "raft/fetched_entries.hpp"
+#include "raft/overlap.hpp"
 
 namespace kiwi::raft {
 
@@ -106,6 +107,9 @@ class Progress {
   /// An append of (previous, last] leaves; returns its sequence number: a new one, but for a repeated
   /// question in replicate state. There next moves on.
   std::uint64_t sent(Index previous, Index last, std::uint64_t bytes, std::uint64_t now_ticks);
+  /// Of the appends, by their sequence numbers.
+  Overlap& overlap() { return overlap_; }
+  const Overlap& overlap() const { return overlap_; }
   Index sent_commit() const { return sent_commit_; }
   void commit_sent(Index commit) { sent_commit_ = commit > sent_commit_ ? commit : sent_commit_; }
 
@@ -209,6 +213,7 @@ class Progress {
   bool told_state_ = false;
   bool answered_ = false;
   FetchedEntries fetched_;
+  Overlap overlap_;
   bool extra_ = false;
   std::uint64_t prompt_until_ticks_ = 0;
   std::int64_t allowance_ = 0;

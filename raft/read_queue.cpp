@@ -13,15 +13,23 @@ void ReadQueue::push(std::uint64_t token, Index lo, Index p) {
   waiting_.push_back({token, lo, p, started_ + 1});
 }
 
-bool ReadQueue::wants_round() const {
-  return !waiting_.empty() && waiting_.back().round > started_ && answered_ == started_;
+bool ReadQueue::wants_round(std::uint64_t now_us) const {
+  return lacks_round() && (!round_is_out() || overlap_.allows(started_ - answered_, now_us));
 }
 
-std::uint64_t ReadQueue::start_round() { return ++started_; }
+std::optional<std::uint64_t> ReadQueue::overlap_due_us() const {
+  return lacks_round() && round_is_out() ? overlap_.next_us(started_ - answered_) : std::nullopt;
+}
 
-void ReadQueue::confirm_round(std::uint64_t round) {
+std::uint64_t ReadQueue::start_round(std::uint64_t now_us) {
+  overlap_.sent(++started_, now_us);
+  return started_;
+}
+
+void ReadQueue::confirm_round(std::uint64_t round, std::uint64_t now_us) {
   KIWI_ASSERT(round <= started_, "an answer to a round that has not begun");
   answered_ = std::max(answered_, round);
+  overlap_.answered(round, now_us);
   if (!waiting_.empty() && waiting_.front().round <= answered_)
     KIWI_MARK("read.confirmed");
   while (!waiting_.empty() && waiting_.front().round <= answered_) {
@@ -78,6 +86,7 @@ void ReadQueue::fail_all(std::vector<std::uint64_t>& tokens) {
   waiting_.clear();
   started_ = 0;
   answered_ = 0;
+  overlap_ = {};
 }
 
 }  // namespace kiwi::raft

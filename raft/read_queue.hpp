@@ -12,13 +12,20 @@
 // It is *confirmed* (nobody else led when it arrived) by either of
 //   (a) a quorum answered a round that began after the read arrived (thesis 6.4, step 3), or
 //   (b) an entry above p is committed in this term: it was proposed after the read arrived, so the quorum
-//   that
-//       acknowledged it did so later still, or
+//       that acknowledged it did so later still, or
 //   (c) the leader's lease holds at some moment after the read arrived (leader_lease.hpp): it confirms all
 //       reads that wait, so that none overtakes an earlier one.
-// Rounds ride on heartbeats and appends, one at a time: reads that arrive while a round is on its way share
-// the next one. It begins when that completes and those it confirmed are answered (Core::round_waits). So the
-// number of messages is bounded by the round-trip time, whatever the number of reads.
+//
+// Rounds are numbered in the order in which they begin. Every heartbeat and append carries the newest number,
+// and its answer echoes it. A read belongs to the first round that begins after it arrived, r, however many
+// are on their way. A voter that echoes r or more was still in this term when it got a message that left
+// after r began, so after the read arrived. (a) therefore holds once a quorum has echoed r or more, not
+// necessarily the same number. A smaller number proves nothing for this read, whenever it comes. So rounds
+// may overlap and their answers may be lost or reordered; reads are confirmed in the order of their arrival.
+//
+// Reads that arrive while a round is on its way share the next one. It begins when that is answered or, where
+// a round trip is long, a part of one after that began (overlap.hpp); and not while confirmed reads are being
+// served (Core::round_waits). So the round-trip time bounds the messages, whatever the number of reads.
 //
 // It is *emitted* once confirmed and lo is handed out to be applied, with at = max(lo, what was handed out
 // before this Output). Served after `at` is applied and before the entry after it.
@@ -33,9 +40,11 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <vector>
 
 #include "messages/ids.hpp"
+#include "raft/overlap.hpp"
 
 namespace kiwi::raft {
 
@@ -58,13 +67,15 @@ class ReadQueue {
 
   /// The latest round that has begun; rides on every heartbeat and append. 0 before the first.
   std::uint64_t round() const { return started_; }
-  /// True when reads wait for a round that has not begun and none is on its way.
-  bool wants_round() const;
-  std::uint64_t start_round();
+  /// True when reads wait for a round that has not begun, and those on their way do not hold it back.
+  bool wants_round(std::uint64_t now_us) const;
+  /// From when that round may overlap them. Nothing: no read waits for one, or it waits for an answer.
+  std::optional<std::uint64_t> overlap_due_us() const;
+  std::uint64_t start_round(std::uint64_t now_us);
   /// The latest round has begun and is not answered by a quorum.
   bool round_is_out() const { return answered_ < started_; }
-  /// A quorum answered `round`.
-  void confirm_round(std::uint64_t round);
+  /// A quorum answered `round` or later ones.
+  void confirm_round(std::uint64_t round, std::uint64_t now_us);
   /// Everything up to `commit` is committed; `commit` is an entry of the current term.
   void confirm_by_commit(Index commit);
   /// Reads wait for a round, or for what else may confirm them.
@@ -79,10 +90,13 @@ class ReadQueue {
   void fail_all(std::vector<std::uint64_t>& tokens);
 
  private:
+  bool lacks_round() const { return !waiting_.empty() && waiting_.back().round > started_; }
+
   std::deque<Read> waiting_;     // not confirmed; rounds and p never fall
   std::vector<Read> confirmed_;  // waiting for lo to be handed out
   std::uint64_t started_ = 0;
   std::uint64_t answered_ = 0;  // <= started_
+  Overlap overlap_;
 };
 
 }  // namespace kiwi::raft

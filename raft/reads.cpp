@@ -31,7 +31,7 @@ tl::expected<void, Refusal> Core::read(std::uint64_t token, Index at_least) {
 }
 
 void Core::begin_round() {
-  const std::uint64_t round = reads_.start_round();
+  const std::uint64_t round = reads_.start_round(steady_us_);
   if (options_.lease)
     lease_.round_begins(round, lease_clock_us());
   // A round for many reads need not wake who is extra, which is asked at the next look if the others do not
@@ -51,14 +51,14 @@ void Core::begin_round() {
 
 /// A single voter is its own quorum: a round costs it nothing.
 bool Core::round_waits() const {
-  return serving_reads_ && role_ == Role::leader && reads_.wants_round() && !alone();
+  return serving_reads_ && role_ == Role::leader && reads_.wants_round(steady_us_) && !alone();
 }
 
 void Core::check_rounds() {
   if (role_ != Role::leader)
     return;
   if (KIWI_MUTANT(reads_unconfirmed)) {
-    reads_.confirm_round(reads_.round());
+    reads_.confirm_round(reads_.round(), steady_us_);
     return;
   }
   const std::uint64_t answered = quorum_value(membership(), [&](NodeId id) -> std::uint64_t {
@@ -67,7 +67,7 @@ void Core::check_rounds() {
     const Progress* p = progress_of(id);
     return p == nullptr ? 0 : p->acked_round();
   });
-  reads_.confirm_round(answered);
+  reads_.confirm_round(answered, steady_us_);
   renew_lease();
 }
 

@@ -49,7 +49,7 @@ void RaftState::tick() {
 }
 
 void RaftState::read_clocks() {
-  if (options.raft.lease)
+  if (options.steady_clock_us)
     core->set_clock(options.unix_clock_ms(), options.steady_clock_us());
   else
     core->set_clock(options.unix_clock_ms());
@@ -111,6 +111,7 @@ void RaftState::drive() {
   if (!core->holds_back())
     taken_us = 0;  // reads only, or refused
   schedule_extras();
+  schedule_overlap();
   note_commits();
   release_stale_reads();
   deliver_answers();
@@ -473,6 +474,10 @@ ReplicaImpl::behavior_type raft_behavior(RaftState::Self self, std::shared_ptr<R
         s->extras_scheduled = false;
         s->core->send_to_extras();
         s->schedule_drive();
+      },
+      [s](OverlapAtom) {
+        s->read_clocks();
+        s->drive_or_schedule();
       },
   };
 }

@@ -37,9 +37,12 @@
 
 namespace kiwi {
 
-using ReplicaImpl =
-    ReplicaActor::extend<caf::reacts_to<caf::tick_atom>, caf::reacts_to<caf::flush_atom>,
-                         caf::reacts_to<caf::forward_atom>, caf::replies_to<Observe>::with<Observed>>;
+/// The time of Core::overlap_due_us() has come.
+using OverlapAtom = caf::atom_constant<caf::atom("overlap")>;
+
+using ReplicaImpl = ReplicaActor::extend<caf::reacts_to<caf::tick_atom>, caf::reacts_to<caf::flush_atom>,
+                                         caf::reacts_to<caf::forward_atom>, caf::reacts_to<OverlapAtom>,
+                                         caf::replies_to<Observe>::with<Observed>>;
 
 /// A tick of the leader's own (rule 8).
 struct OwnTick {};
@@ -285,6 +288,7 @@ struct RaftState {
   void drain_expired();
   /// Nothing while an earlier one is in flight.
   void propose_tick(std::uint32_t count = 1);
+  void schedule_overlap();
 
   // --- raft_peers.cpp
   void from_peer(FromPeer& m);
@@ -372,6 +376,7 @@ struct RaftState {
 
   bool drive_scheduled = false;
   bool extras_scheduled = false;
+  std::uint64_t overlap_timer_us = 0;      // when the last one that was set fires, by the steady clock
   std::uint64_t commands_since_write = 0;  // of clients, since the last write of the log
   std::uint64_t taken_us = 0;           // when the first command since the last drive was taken up; 0: none
   std::deque<Replicating> replicating;  // in index order

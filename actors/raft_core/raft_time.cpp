@@ -1,8 +1,9 @@
-// The entries that a leader proposes only to carry time into the log.
+// The entries that a leader proposes only to carry time into the log, and its timer for overlapping rounds.
 
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "actors/raft_core/raft_actor.hpp"
@@ -64,6 +65,17 @@ void RaftState::propose_tick(std::uint32_t count) {
   tick_in_flight = true;
   wait_for(last, OwnTick{});
   schedule_drive();
+}
+
+void RaftState::schedule_overlap() {
+  const auto due_us = core->overlap_due_us();
+  if (!due_us)
+    return;
+  const auto steady_us = options.steady_clock_us();
+  if (steady_us < overlap_timer_us && overlap_timer_us <= *due_us)
+    return;
+  overlap_timer_us = std::max(*due_us, steady_us);
+  self->delayed_send(self, std::chrono::microseconds(overlap_timer_us - steady_us), OverlapAtom::value);
 }
 
 }  // namespace kiwi

@@ -66,8 +66,8 @@ struct ReplicaOptions {
   std::uint64_t data_damaged = 0;
   /// The machine's clock, Unix milliseconds: the door for time (safety rule 8).
   std::function<std::uint64_t()> unix_clock_ms;
-  /// Needed with raft.lease: microseconds of a clock that nobody sets, and that goes on while the process or
-  /// the machine sleeps. Its rate must be right within the bound of docs/guarantees.md.
+  /// Microseconds of a clock that nobody sets, and that goes on while the process or the machine sleeps.
+  /// raft.lease needs it, with a rate within the bound of docs/guarantees.md. Empty: no rounds overlap.
   std::function<std::uint64_t()> steady_clock_us;
   OnBackgroundThread on_background_thread;
   PeerFactory make_peer;

@@ -18,6 +18,7 @@ kiwi_test(raft_core_test
     lost_leader_test.cpp
     membership_rules_test.cpp
     membership_test.cpp
+    overlap_test.cpp
     parts_test.cpp
     reads_test.cpp
     replication_limits_test.cpp

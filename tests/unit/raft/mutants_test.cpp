@@ -10,6 +10,7 @@
 #include "messages/fault_tables.hpp"
 #include "tests/unit/raft/broken_invariant.hpp"
 #include "tests/unit/raft/lease_stories.hpp"
+#include "tests/unit/raft/lone.hpp"
 #include "tests/unit/raft/random_world.hpp"
 
 namespace kiwi::raft {
@@ -50,6 +51,35 @@ INSTANTIATE_TEST_SUITE_P(Membership, Mutants,
                                          "learners_counted", "only_old_half_counted", "only_new_half_counted",
                                          "promoted_unlevel"),
                          [](const auto& row) { return std::string(row.param); });
+
+/// Two rounds are on their way, and the first one is answered.
+std::size_t reads_confirmed_by_the_first_of_two_rounds() {
+  Lone n(1, 3, {}, 0);
+  n.win(2);
+  n.sync();
+  n.ack(2, 1);
+  const auto read_at = [&](std::uint64_t us) {
+    n.core.set_clock(1, us);
+    EXPECT_TRUE(n.core.read(us, Index(0)));
+    n.take();
+    return n.got<HeartbeatRequest>(2).back().round;
+  };
+  const auto measured = read_at(0);
+  n.core.set_clock(1, 10'000);
+  n.beat(2, measured);
+  n.reads.clear();
+  const auto first = read_at(20'000);
+  EXPECT_EQ(read_at(25'000), first + 1);
+  n.beat(2, first);
+  return n.reads.size();
+}
+
+TEST(RoundMutants, AReadIsReleasedByARoundThatBeganBeforeItCame) {
+  EXPECT_EQ(reads_confirmed_by_the_first_of_two_rounds(), 1u);
+  ASSERT_TRUE(fault::switch_on("round_not_echoed"));
+  EXPECT_EQ(reads_confirmed_by_the_first_of_two_rounds(), 2u);
+  fault::all_off();
+}
 
 /// Bugs of leases in storms: a leader counts on its lease when another one leads.
 class LeaseStorms : public testing::TestWithParam<const char*> {};
