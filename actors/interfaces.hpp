@@ -31,7 +31,9 @@ struct DiskSpaceRequest {
   static constexpr const char* name = "DiskSpaceRequest";
   /// With less free than this the log store gives back what it only keeps for speed.
   std::uint64_t wanted_bytes = 0;
-  auto fields() { return std::tie(wanted_bytes); }
+  /// Hardly anything is written: it gives back some of that however much is free.
+  bool at_rest = false;
+  auto fields() { return std::tie(wanted_bytes, at_rest); }
 };
 struct DiskSpace {
   static constexpr const char* name = "DiskSpace";

@@ -124,6 +124,7 @@ void Core::tick() {
   }
   tick_transfer();
   apply_due_ = commit_;
+  sizes_.tick();
   if (now_ticks_ - compaction_ticks_ >= options_.offer_ticks)
     compact();
 }

@@ -184,6 +184,7 @@ class Core {
   const LogView& log() const { return log_; }
   /// Weight of the log on disk, about.
   std::uint64_t log_bytes() const { return sizes_.bytes(); }
+  bool at_rest() const { return sizes_.at_rest(); }
   bool has_cluster() const;
   const Membership& membership() const;
   const MembershipHistory& memberships() const { return memberships_; }

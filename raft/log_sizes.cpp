@@ -29,6 +29,18 @@ void LogSizes::appended(const Entry& entry) {
   const Index at = marks_.empty() ? purged_ : marks_.back().index;
   if (total_ - marked >= mark_bytes_ || last_ - at >= mark_entries_)
     mark(last_, entry.stamp_ms);
+  recent_.bytes += weight_bytes(entry);
+  if (++recent_.entries > kRestEntries || recent_.bytes > kRestBytes) {
+    recent_ = {};
+    at_rest_ = false;
+  }
+}
+
+void LogSizes::tick() {
+  if (limits_.rest_ticks != 0 && ++recent_.ticks >= limits_.rest_ticks) {
+    recent_ = {};
+    at_rest_ = true;
+  }
 }
 
 void LogSizes::truncated_from(Index from) {

@@ -24,10 +24,17 @@ struct CompactionLimits {
   std::uint64_t flush_distance = 1;
   /// A live follower that lags keeps the log from being purged up to this size; then it gets a snapshot.
   std::uint64_t laggard_bytes = 128u << 20;
+  /// A log that has hardly grown in so many ticks is at rest: its purge does not wait for flush_distance.
+  /// 0: it never is.
+  std::uint32_t rest_ticks = 0;
 };
 
 class LogSizes {
  public:
+  /// Within rest_ticks, more than this ends a rest. A health check that writes now and then does not.
+  static constexpr std::uint64_t kRestEntries = 100;
+  static constexpr std::uint64_t kRestBytes = 1u << 20;
+
   LogSizes() = default;
   /// A log of (purged, last] as found at start; `bytes` in the count of the marks.
   LogSizes(const CompactionLimits& limits, Index purged, Index last, std::vector<LogMark> marks,
@@ -39,7 +46,9 @@ class LogSizes {
   void purged(Index to);
   /// An empty log that begins behind `to`.
   void reset(Index to);
+  void tick();
 
+  bool at_rest() const { return at_rest_; }
   /// Weight of the log, about: exact at marks.
   std::uint64_t bytes() const { return total_ - base_; }
   /// Weight of the entries above `index`, about, never too small.
@@ -53,6 +62,13 @@ class LogSizes {
   bool flush_due(NodeId node, Index durable, Index applied, std::uint64_t now_ms) const;
 
  private:
+  /// What came since the last rest_ticks began.
+  struct Recent {
+    std::uint32_t ticks = 0;
+    std::uint64_t entries = 0;
+    std::uint64_t bytes = 0;
+  };
+
   void mark(Index index, std::uint64_t stamp_ms);
   /// Up to where the log goes beyond so many times its limits.
   Index beyond(std::uint64_t times, std::uint64_t now_ms) const;
@@ -65,6 +81,8 @@ class LogSizes {
   std::uint64_t base_ = 0;     // count at purged_
   std::uint64_t total_ = 0;    // count at last_
   std::deque<LogMark> marks_;  // of (purged_, last_], ascending
+  Recent recent_;
+  bool at_rest_ = false;
 };
 
 }  // namespace kiwi::raft

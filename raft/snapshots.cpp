@@ -56,8 +56,10 @@ void Core::compact() {
     return;
   const auto now_ms = agreed_time_ms();
   const Index wanted = sizes_.purge_to(now_ms);
-  // Where room is short nothing is written that would make a flush due, and the purge would give room.
-  const bool waits_for_flush = room_ != DiskRoom::enough && wanted > data_durable_;
+  // At rest, or where room is short, nothing is written that would make a flush due, and the purge would
+  // give room. A node that still replays its log is not resting.
+  const bool rests = at_rest() && wanted <= applied_;
+  const bool waits_for_flush = (rests || room_ != DiskRoom::enough) && wanted > data_durable_;
   if (waits_for_flush || sizes_.flush_due(options_.id, data_durable_, applied_, now_ms))
     out_.flush_wanted = true;
   if (wanted <= log_.purged().index)

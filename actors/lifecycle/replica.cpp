@@ -19,6 +19,8 @@ constexpr std::uint32_t kFollowerApplyEntries = 256;
 constexpr std::uint64_t kHoldBackBytes = PromptLogState::kMostBytes;
 /// What waits for a follower that no majority needs; a quarter of its window.
 constexpr std::uint64_t kExtraBacklogBytes = 1u << 20;
+/// After so long with hardly any writes a node gives back the disk space that it only holds for speed.
+constexpr std::uint32_t kRestMs = 10'000;
 }  // namespace
 
 std::vector<caf::actor> Replica::in_start_order() const {
@@ -40,6 +42,7 @@ Replica spawn_replica(caf::actor_system& system, OpenedReplica opened, ReplicaOp
   options.raft.follower_apply_entries = kFollowerApplyEntries;
   options.raft.hold_back_bytes = kHoldBackBytes;
   options.raft.extra_backlog_bytes = options.extra_follower_ms == 0 ? 0 : kExtraBacklogBytes;
+  options.raft.compaction.rest_ticks = kRestMs / options.tick_ms;
   for (const auto& note : opened.notes)
     options.log->warn("event=replica_opened node={} note=\"{}\"", options.id.value, note);
   for (const auto& limitation : opened.machine_limitations)

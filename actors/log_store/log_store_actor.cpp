@@ -86,6 +86,8 @@ DiskSpace LogStoreState::space(const DiskSpaceRequest& call) {
   // The next answer shows it: large files leave a disk in steps.
   if (bytes && *bytes < call.wanted_bytes)
     store().give_back_room(call.wanted_bytes - *bytes);
+  else if (call.at_rest)
+    store().give_back_room(1);  // one file at a time: the next write may come at any moment
   return {bytes.has_value(), bytes.value_or(0)};
 }
 

@@ -183,7 +183,7 @@ struct RaftState {
   void membership_changed();
   /// False: the log has a feature level that this binary does not support, and the replica stops.
   bool supports_level();
-  /// Asks for the disk's room now and then (option disk_reserve_bytes).
+  /// Asks for the disk's room now and then (option disk_reserve_bytes), and has spare files removed at rest.
   void ask_for_room();
   void disk_space(const DiskSpace& space);
   /// A storage failure: everybody waiting hears "unknown", then the replica stops with the reason.

@@ -20,20 +20,20 @@ void RaftState::ask_for_room() {
   // A disk that hangs answers late: one question at a time.
   const auto last = core->last_log_id().index;
   const auto pause = last == room_asked_at ? kIdleTicks : kBusyTicks;
-  if (room.reserve() == 0 || asking_for_room ||
+  if ((room.reserve() == 0 && !core->at_rest()) || asking_for_room ||
       (room_asked_ticks != 0 && now_ticks - room_asked_ticks < pause))
     return;
   asking_for_room = true;
   room_asked_at = last;
   room_asked_ticks = now_ticks;
-  self->request(storage, caf::infinite, DiskSpaceRequest{room.comfortable_bytes()})
+  self->request(storage, caf::infinite, DiskSpaceRequest{room.comfortable_bytes(), core->at_rest()})
       .then([this](const DiskSpace& space) { disk_space(space); },
             [this](const caf::error&) { asking_for_room = false; });  // whoever wrote hears of the failure
 }
 
 void RaftState::disk_space(const DiskSpace& space) {
   asking_for_room = false;
-  if (!space.known || stopping)
+  if (!space.known || room.reserve() == 0 || stopping)
     return;
   disk_free_bytes = space.free_bytes;
   const auto before = room.room();

@@ -134,5 +134,51 @@ TEST(LogSizes, WhereRoomIsShortTheLogIsNotKeptForAFlushThatIsFarOff) {
   EXPECT_TRUE(n.flush_wanted);
 }
 
+TEST(LogSizes, AtRestTheLogIsFlushedAndThenPurgedToItsLimit) {
+  Options o = Lone::options(1);
+  o.compaction = kLimits;
+  o.compaction.flush_distance = 100;
+  o.compaction.rest_ticks = 200;
+  Lone n(o, restored({}, {}, voters(1)));
+  lead(n);
+  for (std::uint64_t i = 0; i < 3 * kEntries; ++i) apply_one(n);
+  n.tick(199);
+  EXPECT_FALSE(n.flush_wanted);
+  n.tick(static_cast<int>(o.offer_ticks));
+  EXPECT_TRUE(n.flush_wanted);
+  EXPECT_EQ(n.core.log().purged().index, Index(0)) << "not before the data is durable";
+  n.core.data_durable(n.core.applied());
+  n.flush_wanted = false;
+  n.tick(1000);
+  EXPECT_FALSE(n.flush_wanted);
+  EXPECT_LE(n.core.log_bytes(), kLimits.keep_bytes);
+  EXPECT_GE(n.core.log_bytes(), kLimits.keep_bytes * 3 / 4);
+}
+
+TEST(LogSizes, ATrickleOfWritesIsRestAndManyOrLargeOnesEndItAtOnce) {
+  LogSizes log({.rest_ticks = 200}, Index(0), Index(0), {}, 0);
+  std::uint64_t last = 0;
+  const auto trickle = [&] {
+    for (int tick = 0; tick < 200; ++tick) {
+      if (tick % 20 == 0)
+        log.appended(empty_entry(++last));
+      log.tick();
+    }
+  };
+  EXPECT_FALSE(log.at_rest());
+  for (int i = 0; i < 20; ++i) {
+    trickle();
+    EXPECT_TRUE(log.at_rest());
+  }
+  for (std::uint64_t i = 0; i <= LogSizes::kRestEntries; ++i) log.appended(empty_entry(++last));
+  EXPECT_FALSE(log.at_rest());
+  trickle();
+  EXPECT_TRUE(log.at_rest());
+  Entry large = empty_entry(++last);
+  large.payload = Bytes(std::string(LogSizes::kRestBytes, 'x'));
+  log.appended(large);
+  EXPECT_FALSE(log.at_rest());
+}
+
 }  // namespace
 }  // namespace kiwi::raft
