@@ -4,6 +4,7 @@
 #include <cmath>
 #include <set>
 
+#include "embedding/memory_shares.hpp"
 #include "embedding/option_bounds.hpp"
 #include "messages/limits.hpp"
 #include "messages/otlp_endpoint.hpp"
@@ -46,6 +47,21 @@ std::string bounds_error(const NodeOptions& options, OptionNames names) {
             std::to_string(bounds.most);
   });
   return error;
+}
+
+std::string size_text(std::uint64_t bytes) {
+  constexpr std::uint64_t kMiB = 1u << 20;
+  return bytes % kMiB == 0 ? std::to_string(bytes / kMiB) + " MiB" : std::to_string(bytes) + " bytes";
+}
+
+std::string memory_error(const NodeOptions& o, const std::string& cache_name) {
+  const auto least = least_memory_bytes(o);
+  if (o.memory_bytes == 0 || o.memory_bytes >= least)
+    return {};
+  return "is " + size_text(o.memory_bytes) + ", and must be at least " + size_text(least) + ": " +
+         size_text(kProgramBytes) + " for the program, " + size_text(kLeastBufferBytes) +
+         " for buffers and " + size_text(least - kProgramBytes - kLeastBufferBytes) + " for " +
+         (o.cache_bytes != 0 ? cache_name : "caches");
 }
 
 /// The flags have checks of their own.
@@ -103,6 +119,8 @@ std::string check_options(const NodeOptions& o, OptionNames names) {
     return named("http.profiling", "--http-profiling") + " needs " + named("http.address", "--http-address");
   if (auto error = bounds_error(o, names); !error.empty())
     return error;
+  if (const auto error = memory_error(o, named("cache_bytes", "--cache")); !error.empty())
+    return named("memory_bytes", "--memory") + " " + error;
   if (const auto error = instruments_error(o.instruments); !error.empty())
     return "instruments." + error;
   if (const auto parsed = parse_otlp_endpoint(o.tracing.otlp_endpoint);

@@ -42,6 +42,7 @@ void for_each_bounded_option(Visit visit) {
   row(&O::log_keep_age_ms, "log_keep_age_ms", "--log-keep-age", 1'000);
   row(&O::log_laggard_bytes, "log_laggard_bytes", "--log-laggard", 1 << 10);
   row(&O::snapshot_rate_bytes, "snapshot_rate_bytes", "--snapshot-rate", 0);
+  row(&O::memory_bytes, "memory_bytes", "--memory", 0);  // check_options() knows the least
   row(&O::cache_bytes, "cache_bytes", "--cache", 1 << 20, 1ull << 40);
   row(&O::max_open_files, "max_open_files", nullptr, 20, 1 << 20);
   row(&O::disk_reserve_bytes, "disk_reserve_bytes", "--disk-reserve", 0);

@@ -13,7 +13,7 @@
 #include "actors/storage_errors.hpp"
 #include "embedding/api_actor.hpp"
 #include "embedding/http_port.hpp"
-#include "embedding/os/memory_limit.hpp"
+#include "embedding/memory_shares.hpp"
 #include "embedding/os/random_number.hpp"
 #include "embedding/otlp_exporter.hpp"
 #include "statemachine/redis/redis_machine.hpp"
@@ -47,14 +47,16 @@ std::uint64_t memtable_bytes(const NodeOptions& o) {
 }
 
 MachineFactory redis_machine(const NodeOptions& o, rocksdb::Env* env, const Instruments& instruments) {
-  const auto cached = o.cache_bytes != 0 ? o.cache_bytes : default_cache_bytes(memory_limit_bytes());
+  const auto cached = total_cache_bytes(o);
+  const auto share = memory_shares(o).write_buffer;
   RedisMachineOptions options;
   options.env = env;
   options.monitored = instruments.monitored();
   options.max_open_files = static_cast<int>(o.max_open_files);
   // The more it gathers, the less often a key that changes is written to a table.
-  options.unwritten_bytes = apart(o.id, std::clamp<std::uint64_t>(cached / 4, 64u << 20, 256u << 20));
-  options.write_buffer_bytes = std::min(memtable_bytes(o), options.write_buffer_bytes);
+  options.unwritten_bytes =
+      apart(o.id, std::min(share, std::clamp<std::uint64_t>(cached / 4, 64u << 20, 256u << 20)));
+  options.write_buffer_bytes = std::min({share, memtable_bytes(o), options.write_buffer_bytes});
   options.key_memory_bytes = cached / 4;
   options.record_cache_bytes = options.block_cache_bytes = cached / 8 * 3;
   return
@@ -148,7 +150,11 @@ raft::Options raft_options(const NodeOptions& o, std::uint32_t tick_ms) {
   raft::Options raft;
   raft.formats = o.max_feature_level;
   raft.seed = random_number();
-  raft.max_cached_bytes = kCachedLogBytes;
+  const auto shares = memory_shares(o);
+  raft.max_cached_bytes = std::min(kCachedLogBytes, shares.cached_entries);
+  raft.max_lagging_bytes = shares.lagging_entries;
+  raft.max_applying_bytes = std::min(raft.max_applying_bytes, shares.applying_entries);
+  raft.max_inflight_bytes = std::min(raft.max_inflight_bytes, shares.follower_window);
   raft.heartbeat_ticks = std::max(1u, o.heartbeat_ms / tick_ms);
   raft.election_ticks_min = std::max(2u, o.election_timeout_ms / tick_ms);
   raft.election_ticks_max = 2 * raft.election_ticks_min;
@@ -183,6 +189,15 @@ ReplicaOptions replica_options(const NodeOptions& o) {
   return r;
 }
 
+/// But for the query buffers, whose limits are in the environment, where CONFIG SET changes them.
+void limit_client_buffers(const NodeOptions& o, RedisOptions& redis) {
+  const auto shares = memory_shares(o);
+  redis.admission.weight = std::min(o.max_in_flight_bytes, shares.commands_in_flight);
+  redis.max_waiting_bytes = std::min(redis.max_waiting_bytes, shares.waiting_input);
+  redis.total_reply_bytes = shares.replies;
+  redis.total_subscriber_bytes = std::min(redis.total_subscriber_bytes, shares.subscriber_output);
+}
+
 NodeStart node_start(const NodeOptions& o, const NodeHooks& hooks, OpenedReplica opened,
                      const std::shared_ptr<NodeTls>& tls) {
   const auto address = opened.identity.address;
@@ -196,7 +211,7 @@ NodeStart node_start(const NodeOptions& o, const NodeHooks& hooks, OpenedReplica
   start.epoch = random_number();
   start.serve_peers = address.raft_port != 0;
   start.serve_redis = o.serve_redis && address.redis_port != 0 && !has_own_machine(o);
-  start.redis.admission.weight = o.max_in_flight_bytes;
+  limit_client_buffers(o, start.redis);
   start.redis.environment = make_environment(o, opened.identity, hooks.environment, hooks.instruments);
   start.redis.process = [probe = make_process_probe(), tls] {
     auto figures = probe();

@@ -142,9 +142,13 @@ void define_raft(CLI::App& app, NodeOptions& o) {
 
 void define_storage(CLI::App& app, NodeOptions& o) {
   app.option_defaults()->group("Storage");
+  add_size(app, "--memory", o.memory_bytes,
+           "Memory of the whole node, shared out among caches, write buffers, log entries and clients; at "
+           "least 96MiB, or 0 for no common bound")
+      ->default_str("0");
   add_size(app, "--cache", o.cache_bytes,
            "Memory for the record cache, the block cache and the key-existence cache")
-      ->default_str("an eighth of the memory, 96MiB to 1GiB");
+      ->default_str("a share of --memory, else an eighth of the memory, 96MiB to 1GiB");
   add_size(app, "--disk-reserve", o.disk_reserve_bytes,
            "With less free disk space a node rejects writes and transfers leadership; 0 turns this off")
       ->default_str("512MiB");

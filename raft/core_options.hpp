@@ -45,7 +45,7 @@ struct Options {
   /// so many bytes (weight_bytes) wait for them (raft/extra_followers.cpp). 0: everybody at once.
   std::uint64_t extra_backlog_bytes = 0;
   /// Entries that are durable and applied stay in memory up to this, for lagging followers. For one that is
-  /// being sent them, up to max_uncommitted_bytes more.
+  /// being sent them, up to max_uncommitted_bytes or max_lagging_bytes more, whichever is less.
   std::uint64_t max_cached_bytes = 32u << 20;
   /// Reads waiting for confirmation; more are refused.
   std::uint32_t max_pending_reads = 100'000;
@@ -66,6 +66,8 @@ struct Options {
   std::uint16_t formats = kKnownFormats;
   /// As leader it raises the feature level once every member supports a higher one.
   bool activates = false;
+  /// Durable entries that stay in memory for a follower or the state machine that lags; see max_cached_bytes.
+  std::uint64_t max_lagging_bytes = ~std::uint64_t{0};
 };
 
 /// What the log store and the state machine found at start.

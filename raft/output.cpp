@@ -171,7 +171,8 @@ void Core::evict() {
         done = std::min(done, p.next() - 1);
   }
   log_.evict(done, options_.max_cached_bytes);
-  log_.evict(writes_.durable(), options_.max_cached_bytes + options_.max_uncommitted_bytes);
+  log_.evict(writes_.durable(), options_.max_cached_bytes +
+                                    std::min(options_.max_uncommitted_bytes, options_.max_lagging_bytes));
 }
 
 }  // namespace kiwi::raft

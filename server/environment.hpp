@@ -41,6 +41,8 @@ struct ServerEnvironment {
   std::shared_ptr<Acl> acl = std::make_shared<Acl>();
   bool tls = false;  // of the Redis port
   std::string tls_cluster = "no";
+  std::uint64_t memory_bytes = 0;  // --memory
+  std::uint64_t cache_bytes = 0;   // in effect
 };
 
 inline std::string_view redis_mode(const ServerEnvironment& environment) {

@@ -62,6 +62,8 @@ void info_memory(const InfoSources& from, InfoText& out) {
     out.add("total_system_memory", process.total_memory_bytes);
   out.add("maxmemory", std::uint64_t{0});
   out.add("maxmemory_policy", "noeviction");
+  out.add("memory_limit", from.environment.memory_bytes);
+  out.add("cache_limit", from.environment.cache_bytes);
   out.add("raft_log_memory", from.status.log_memory_bytes);
   if (from.status.with_stats)
     out.add("state_machine_memory", from.status.state.memory_bytes);

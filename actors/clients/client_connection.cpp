@@ -18,6 +18,13 @@ constexpr std::uint64_t kLongInputBytes = 16 << 10;
 // Replies that a client may leave here before it is authenticated.
 constexpr std::size_t kUnauthenticatedReplies = 4;
 constexpr std::uint64_t kUnauthenticatedReplyBytes = 1 << 10;
+
+/// However many connections there are, each can pipeline short replies.
+std::uint64_t reply_budget(const RedisShared& shared) {
+  const std::uint64_t part =
+      shared.options.total_reply_bytes / std::max<std::size_t>(shared.registry->size(), 1);
+  return std::clamp<std::uint64_t>(part, kHandOver, kReplyBudgetBytes);
+}
 }  // namespace
 
 std::uint64_t ClientConnection::admission_weight(const RedisCommand& command) {
@@ -33,7 +40,8 @@ ClientConnection::ClientConnection(ClientTransport& transport, std::shared_ptr<R
       instruments_(*shared_->options.environment->instruments),
       tracer_(shared_->options.environment->tracer.get()),
       session_(shared_->registry, shared_->options.environment, std::move(facts), transport.now_ms()),
-      parser_(shared_->options.limits) {
+      parser_(shared_->options.limits),
+      reply_budget_(reply_budget(*shared_)) {
   shared_->group.join(id(), *this);
 }
 
@@ -89,6 +97,7 @@ void ClientConnection::received(std::string_view bytes) {
 void ClientConnection::pump() {
   if (std::exchange(pumping_, true))
     return;
+  reply_budget_ = reply_budget(*shared_);
   for (bool waiting = true; waiting;) {
     take_commands();
     submit();
@@ -236,12 +245,12 @@ void ClientConnection::submit() {
 bool ClientConnection::has_enough_in_flight() const {
   const std::uint64_t commands = slots_.size();
   return commands >= shared_->options.max_in_flight ||
-         (commands > 0 && (commands + 1) * (reply_estimate_ + 1) > kReplyBudgetBytes);
+         (commands > 0 && (commands + 1) * (reply_estimate_ + 1) > reply_budget_);
 }
 
 bool ClientConnection::full() const {
   return closing_ || waits_for_turn() || held_by_ != kNoSlot || session_.info().paused ||
-         has_enough_in_flight() || unsent() >= shared_->options.max_unsent_bytes ||
+         has_enough_in_flight() || has_enough_unsent() ||
          (!authenticated() &&
           (slots_.size() >= kUnauthenticatedReplies || unsent() >= kUnauthenticatedReplyBytes));
 }

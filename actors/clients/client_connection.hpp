@@ -9,6 +9,7 @@
 // that waits for its turn because the replica has enough work (admission.hpp), and one that is
 // *held*: what its next command means or may do depends on the reply to its last.
 
+#include <algorithm>
 #include <caf/all.hpp>
 #include <chrono>
 #include <deque>
@@ -149,9 +150,7 @@ class ClientConnection {
   ClientInfo& info() { return session_.info(); }
   bool full() const;
   /// Full of replies that the client has not taken.
-  bool replies_wait() const {
-    return !closing_ && authenticated() && unsent() >= shared_->options.max_unsent_bytes;
-  }
+  bool replies_wait() const { return !closing_ && authenticated() && has_enough_unsent(); }
   bool authenticated() const { return session_.authenticated(); }
   bool waits_for_node() const {
     return !slots_.empty() || waits_for_turn() || session_.info().paused || session_.info().subscribed() ||
@@ -354,6 +353,9 @@ class ClientConnection {
   void hand_over();
   std::uint64_t unsent() const { return out_.size() + with_transport_; }
   bool has_enough_in_flight() const;
+  bool has_enough_unsent() const {
+    return unsent() >= std::min(shared_->options.max_unsent_bytes, reply_budget_);
+  }
   void note_reply_size(std::uint64_t bytes);
 
   ClientTransport& transport_;
@@ -381,6 +383,7 @@ class ClientConnection {
   ByteQueue out_;                              // replies that the transport does not have yet
   std::uint64_t with_transport_ = 0;           // given to it, not yet taken by the socket
   std::uint64_t reply_estimate_ = 512 * 1024;  // of large replies, decaying: bounds what is asked for at once
+  std::uint64_t reply_budget_;                 // changes only in pump(), which tells the transport
   std::uint64_t read_us_ = 0;                  // when the bytes came that are looked at; 0: not measured
   std::uint64_t began_us_ = 0;                 // for the commands that are taken now
   std::uint64_t answered_us_ = 0;              // for the replies that are written now; 0: ask the clock

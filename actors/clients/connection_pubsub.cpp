@@ -11,8 +11,7 @@ namespace kiwi {
 namespace {
 // Output that one subscriber has not taken: Redis' limit.
 constexpr std::uint64_t kSubscriberOutputBytes = 32u << 20;
-// While all together have more than the first, each may have the second.
-constexpr std::uint64_t kTotalSubscriberOutputBytes = 1u << 30;
+// The same while all together have more than RedisOptions::total_subscriber_bytes.
 constexpr std::uint64_t kSmallSubscriberOutputBytes = 128u << 10;
 }  // namespace
 
@@ -46,7 +45,8 @@ bool ClientConnection::deliver(const Reply& message) {
     return true;
   const auto output = unsent() + push_bytes_ + weight_bytes(message);
   auto& total = shared_->subscriber_output_bytes;
-  if (output > (total > kTotalSubscriberOutputBytes ? kSmallSubscriberOutputBytes : kSubscriberOutputBytes))
+  const bool all_have_much = total > shared_->options.total_subscriber_bytes;
+  if (output > (all_have_much ? kSmallSubscriberOutputBytes : kSubscriberOutputBytes))
     return false;
   // Only the last command can be blocked, and messages do not wait for that.
   const bool overtakes = !slots_.empty() && !slots_.back().done;

@@ -26,8 +26,6 @@ constexpr std::uint64_t kDoor = 0;  // no client has this id
 constexpr std::size_t kTurnBytes = 1 << 20;
 // Behind answers, as long as somebody asks again.
 constexpr int kLooks = 6;
-// About so much input of all connections waits for admission here; the rest stays in their sockets.
-constexpr std::size_t kWaitingBytes = 64 << 20;
 // Sockets of one look, where each may bring ClientSocket::kMostBytes: twice kTurnBytes.
 constexpr std::size_t kLongReads = 32;
 // Answers make room, and admit the next ones. This is for when none come.
@@ -126,8 +124,9 @@ struct ServerState : ClientHost {
     // Behind others that wait, a pipeline is only stored now, and what is read is the size of its turn.
     const auto waiting = shared->admission.waiting();
     const auto events = sockets.look(waiting > 0 ? kLongReads : PollSet::kAtOnce);
-    const auto each = std::span(buffer).first(waiting > 0 ? ClientSocket::part_of(kWaitingBytes, waiting)
-                                                          : ClientSocket::part_of(most, events.size()));
+    const auto each = std::span(buffer).first(
+        waiting > 0 ? ClientSocket::part_of(shared->options.max_waiting_bytes, waiting)
+                    : ClientSocket::part_of(most, events.size()));
     for (const auto& event : events) {
       if (event.data.u64 == kDoor)
         accept_clients();

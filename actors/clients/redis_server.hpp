@@ -50,6 +50,12 @@ struct RedisOptions {
   StartExport start_export;
   std::shared_ptr<StageTimes> stages;  // null: nothing is measured
   std::shared_ptr<const NodeTls> tls;  // null: TCP
+  /// About so much input of all connections waits for admission here; the rest stays in their sockets.
+  std::uint64_t max_waiting_bytes = 64u << 20;
+  /// Split evenly among the connections. Each part limits the replies in flight, and max_unsent_bytes.
+  std::uint64_t total_reply_bytes = ~std::uint64_t{0};
+  /// While all subscribers together have not taken so much, each may leave only a little.
+  std::uint64_t total_subscriber_bytes = 1u << 30;
 };
 
 struct RedisServer {

@@ -6,6 +6,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <climits>
@@ -16,6 +17,7 @@
 #include <system_error>
 #include <tuple>
 
+#include "embedding/memory_shares.hpp"
 #include "embedding/os/memory_limit.hpp"
 #include "messages/assert.hpp"
 
@@ -90,6 +92,9 @@ std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& opt
       Acl::Options{options.passwords.requirepass, options.passwords.recovery_password, secret_number});
   e->tls = !options.tls.cert_file.empty();
   e->tls_cluster = kTlsClusterNames.at(static_cast<std::size_t>(options.tls.cluster));
+  e->memory_bytes = options.memory_bytes;
+  e->cache_bytes = total_cache_bytes(options);
+  const auto query_buffers = memory_shares(options).query_buffers;
   ConfigFacts facts;
   facts.cluster_enabled = e->cluster_enabled;
   facts.port = identity.address.redis_port;
@@ -98,8 +103,8 @@ std::shared_ptr<const ServerEnvironment> make_environment(const NodeOptions& opt
   facts.log_level = redis_log_level(options.log->level());
   facts.read_mode = options.read_mode == ReadMode::lease ? "lease" : "quorum";
   facts.limits = {.max_clients = options.max_clients,
-                  .max_backlog_bytes = options.client_query_buffer_bytes,
-                  .max_total_backlog_bytes = options.total_query_buffer_bytes,
+                  .max_backlog_bytes = std::min(options.client_query_buffer_bytes, query_buffers),
+                  .max_total_backlog_bytes = std::min(options.total_query_buffer_bytes, query_buffers),
                   .idle_timeout_s = options.idle_timeout_s,
                   .tcp_keepalive_s = options.tcp_keepalive_s};
   facts.set_log_level = [log = options.log](std::string_view level) { log->set_level(own_log_level(level)); };

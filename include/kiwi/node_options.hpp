@@ -124,7 +124,7 @@ struct NodeOptions {
 
   // --- Resources
 
-  /// Of the Redis machine. 0: an eighth of the memory, but 96 MiB to 1 GiB.
+  /// Of the Redis machine. 0: a share of memory_bytes; without that an eighth of the memory, 96 MiB to 1 GiB.
   std::uint64_t cache_bytes = 0;
   /// SST files that the Redis machine keeps open, 20 or more. A node never raises the limit of its process.
   std::uint32_t max_open_files = 256;
@@ -144,6 +144,13 @@ struct NodeOptions {
   TracingSettings tracing;
   /// The flags --http-*.
   HttpOptions http;
+
+  // --- One bound of memory
+
+  /// Shared out among caches, write buffers, log entries and clients; at least 96 MiB. 0: each has its own
+  /// limit. A cache_bytes that is given counts against it; other limits are lowered to their share. What the
+  /// application itself takes, its own state machine or log store included, comes on top.
+  std::uint64_t memory_bytes = 0;
 };
 
 }  // namespace kiwi

@@ -122,6 +122,7 @@ TESTS = [
     Test("large_sectors", 180),
     Test("clock_steps", 180, in_quick=False, lane="waits"),
     Test("mass_expiry", 120),
+    Test("memory_bound", 1800, in_quick=False, full_only=True),
     Test("disk_at_rest", 180, in_quick=False, lane="waits"),
     Test("released_data", 120),
     Test("upgrade_from_release", 1800, in_quick=False, full_only=True),

@@ -69,6 +69,22 @@ TEST(ReplicationLimits, MemoryIsBoundedByTheCache) {
   EXPECT_EQ(n.applied.size(), 101u);
 }
 
+TEST(ReplicationLimits, WhatIsKeptForAStateMachineThatLagsHasALimitOfItsOwn) {
+  Options o = Lone::options(1);
+  o.max_cached_bytes = 1000;
+  o.max_lagging_bytes = 500;
+  Lone n(o, restored({}, {}, voters(1)));
+  n.tick();
+  n.sync();
+  for (int i = 0; i < 100; ++i) {
+    ASSERT_TRUE(n.core.propose(EntryKind::command, Bytes::copy_of("x")));
+    n.take();
+    n.sync();
+  }
+  EXPECT_GT(n.core.log_bytes_in_memory(), 1000u);
+  EXPECT_LE(n.core.log_bytes_in_memory(), 1500u);
+}
+
 /// Node 2 acknowledges everything; node 3 hesitates, with its window full.
 struct FollowerHesitates : testing::Test {
   static Options small() {

@@ -32,6 +32,8 @@ Fields fields_of(const std::string& text) {
 struct FullServer : Server {
   FullServer() {
     auto e = *environment;
+    e.memory_bytes = 1120;
+    e.cache_bytes = 1121;
     e.raft_port = 1001;
     e.run_id = "run-id";
     e.os = "Linux 6";
@@ -173,6 +175,8 @@ TEST(Info, EveryFigureIsInItsPlace) {
       {"total_system_memory", "1107"},
       {"maxmemory", "0"},
       {"maxmemory_policy", "noeviction"},
+      {"memory_limit", "1120"},
+      {"cache_limit", "1121"},
       {"raft_log_memory", "1310"},
       {"state_machine_memory", "1608"},
       {"loading", "0"},

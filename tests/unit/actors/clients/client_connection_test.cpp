@@ -124,6 +124,18 @@ TEST_F(ClientConnectionTest, ASlowSocketHoldsTheRestBackUntilItTookTheReplies) {
   EXPECT_EQ(transport.submitted.size(), 8u);
 }
 
+TEST_F(ClientConnectionTest, ConnectionsShareTheMemoryForReplies) {
+  shared->options.total_reply_bytes = 1'200'000;  // a reply that is not known yet counts as 512 KiB
+  {
+    FakeTransport other_transport{shared};
+    const ClientConnection other{other_transport, shared, {}};
+    connection.received(gets(10));
+    EXPECT_EQ(transport.submitted.size(), 1u);
+  }
+  connection.pump();
+  EXPECT_EQ(transport.submitted.size(), 2u);
+}
+
 TEST_F(ClientConnectionTest, QuitEndsBehindWhatWasAnsweredAndTakesNothingMore) {
   connection.received("ECHO a\r\nQUIT\r\nECHO b\r\n");
   EXPECT_EQ(transport.written, "$1\r\na\r\n+OK\r\n");
