@@ -42,6 +42,9 @@ kiwi_library(actors
     snapshot_builder/snapshot_sender.cpp
     lifecycle/standby_actor.cpp
     storage_errors.cpp
+    clients/access_warnings.cpp
+    clients/command_reader.cpp
+    clients/threaded_io.cpp
     ${KIWI_PEER_SOURCES}
     clients/connection_export.cpp
     exporter/exporter.cpp

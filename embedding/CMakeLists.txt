@@ -3,6 +3,7 @@ kiwi_library(embedding_base
   SOURCES
     check_options.cpp
     memory_shares.cpp
+    os/io_threads.cpp
     os/memory_limit.cpp
     os/random_number.cpp
   LINK kiwi::messages)

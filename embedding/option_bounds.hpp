@@ -47,6 +47,7 @@ void for_each_bounded_option(Visit visit) {
   row(&O::max_open_files, "max_open_files", nullptr, 20, 1 << 20);
   row(&O::disk_reserve_bytes, "disk_reserve_bytes", "--disk-reserve", 0);
   row(&O::scrub_rate_bytes, "scrub_rate_bytes", "--scrub-rate", 0);
+  row(&O::io_threads, "io_threads", "--io-threads", 0, 64);
   row(&O::background_nice, "background_nice", "--background-nice", 0, 10);
 }
 

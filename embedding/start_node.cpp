@@ -14,6 +14,7 @@
 #include "embedding/api_actor.hpp"
 #include "embedding/http_port.hpp"
 #include "embedding/memory_shares.hpp"
+#include "embedding/os/io_threads.hpp"
 #include "embedding/os/random_number.hpp"
 #include "embedding/otlp_exporter.hpp"
 #include "statemachine/redis/redis_machine.hpp"
@@ -212,6 +213,9 @@ NodeStart node_start(const NodeOptions& o, const NodeHooks& hooks, OpenedReplica
   start.serve_peers = address.raft_port != 0;
   start.serve_redis = o.serve_redis && address.redis_port != 0 && !has_own_machine(o);
   limit_client_buffers(o, start.redis);
+  if (start.serve_redis)
+    start.redis.io_threads =
+        start_io_threads(o.io_threads != 0 ? o.io_threads : default_io_threads(usable_cores()));
   start.redis.environment = make_environment(o, opened.identity, hooks.environment, hooks.instruments);
   start.redis.process = [probe = make_process_probe(), tls] {
     auto figures = probe();

@@ -98,6 +98,8 @@ void define_clients(CLI::App& app, NodeOptions& o) {
       ->default_str("256MiB");
   add_size(app, "--total-query-buffer-limit", o.total_query_buffer_bytes, "The same for all clients together")
       ->default_str("1GiB");
+  add_number(app, "--io-threads", "N", o.io_threads,
+             "Threads that read, parse and write for clients; 0 takes half of the cores, at most 4");
   add_number(app, "--timeout", "SECONDS", o.idle_timeout_s,
              "A client that is idle for longer is closed; 0 turns this off");
   add_number(

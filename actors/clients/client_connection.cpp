@@ -84,11 +84,21 @@ void ClientConnection::log_failure(const std::exception& cause) const {
 }
 
 void ClientConnection::received(std::string_view bytes) {
-  shared_->registry->totals().input_bytes += bytes.size();
+  if (!closing_)
+    parser_.feed(bytes);
+  parsed(bytes.size());
+}
+
+void ClientConnection::parse(std::string_view bytes) {
+  parser_.feed(bytes);
+  parser_.parse_ahead();
+}
+
+void ClientConnection::parsed(std::size_t bytes) {
+  shared_->registry->totals().input_bytes += bytes;
   if (closing_)
     return;
   read_us_ = shared_->now_us();
-  parser_.feed(bytes);
   info().query_buffer_bytes = parser_.buffered_bytes();
   pump();
   read_us_ = 0;

@@ -26,10 +26,10 @@
 
 #include "actors/clients/admission.hpp"
 #include "actors/clients/client_requests.hpp"
+#include "actors/clients/command_reader.hpp"
 #include "actors/clients/connection_group.hpp"
 #include "actors/clients/redis_server.hpp"
 #include "actors/runtime/byte_queue.hpp"
-#include "messages/resp_parser.hpp"
 #include "messages/tracer.hpp"
 #include "server/session.hpp"
 
@@ -109,6 +109,9 @@ class ClientConnection {
 
   /// Bytes from the client.
   void received(std::string_view bytes);
+  /// received() in two steps, for an authenticated client. The first touches only this connection's parser.
+  void parse(std::string_view bytes);
+  void parsed(std::size_t bytes);
   /// Takes commands while there is room for their replies.
   void pump();
   /// Admission::next has named it: the commands that it has read go to the replica, or are refused. Returns
@@ -363,7 +366,7 @@ class ClientConnection {
   Instruments& instruments_;
   Tracer* tracer_;  // null: nothing is traced
   Session session_;
-  RespParser parser_;
+  CommandReader parser_;
 
   std::deque<Slot> slots_;
   std::uint64_t first_slot_ = 0;

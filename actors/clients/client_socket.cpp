@@ -3,6 +3,7 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
+#include <array>
 #include <cerrno>
 #include <utility>
 
@@ -79,6 +80,10 @@ std::uint32_t ClientSocket::wanted_events() const {
 
 void ClientSocket::ready(std::uint32_t events, std::span<char> buffer) {
   KIWI_ASSERT(!buffer.empty(), "to read nothing looks like the end");
+  if (failure_)
+    std::rethrow_exception(failure_);
+  if (const auto input = std::exchange(input_, std::nullopt))
+    return finish_read(*input);
   if (!connection_.authenticated())
     buffer = buffer.first(std::min(buffer.size(), kLeastBytes));
   const bool broken = (events & (EPOLLERR | EPOLLHUP)) != 0;
@@ -98,6 +103,10 @@ void ClientSocket::ready(std::uint32_t events, std::span<char> buffer) {
     read(buffer, broken);  // finds out what is broken, behind what came before
   else if (readable && connection_.replies_wait())
     read_ahead(buffer);
+  wait_for_next(was_full);
+}
+
+void ClientSocket::wait_for_next(bool was_full) {
   // Only when it sends on: most clients wait for their answers, which saves two system calls a turn.
   const bool listens_on = !was_full && !input_over_ && connection_.waits_for_turn();
   wait_for(wanted_events() | (listens_on ? waits_for_ & EPOLLIN : 0));
@@ -129,6 +138,38 @@ void ClientSocket::read(std::span<char> buffer, bool broken) {
   } else if (got == 0 || !comes_later()) {
     end();
   }
+}
+
+bool ClientSocket::only_reads(std::uint32_t events) const {
+  return events == EPOLLIN && !ended_ && !input_over_ && backlog_.empty() && connection_.authenticated() &&
+         !connection_.full();
+}
+
+void ClientSocket::read_and_parse(std::size_t most) noexcept {
+  std::array<char, kMostBytes> buffer;
+  const auto got = ::recv(socket_.fd(), buffer.data(), std::min(most, buffer.size()), MSG_DONTWAIT);
+  if (got <= 0)
+    return;  // ready() reads again, and finds the end of the input
+  try {
+    input_ = Input{};
+    if (const auto data = stream_.decode({buffer.data(), static_cast<std::size_t>(got)})) {
+      connection_.parse(*data);
+      input_->bytes = data->size();
+    }
+  } catch (const std::exception&) {
+    failure_ = std::current_exception();
+  }
+}
+
+void ClientSocket::finish_read(Input input) {
+  if (!input.bytes)
+    return end();
+  overflow_ms_.reset();
+  active_ms_ = now_ms();
+  pass_on_close_notify();
+  if (*input.bytes != 0)
+    connection_.parsed(*input.bytes);
+  wait_for_next(false);
 }
 
 void ClientSocket::read_ahead(std::span<char> buffer) {
@@ -172,6 +213,34 @@ void ClientSocket::room() { wait_for(waits_for_ | wanted_events()); }
 std::size_t ClientSocket::write(std::string_view bytes) {
   if (ended_)
     return bytes.size();
+  if (!deferred_.empty() || (unsent_.empty() && host_.defer_write(*this))) {
+    deferred_ += bytes;
+    return 0;
+  }
+  const auto sent = send(bytes);
+  if (!unsent_.empty())
+    wait_for(waits_for_ | EPOLLOUT);  // an error that send_now met comes back with it
+  return sent;
+}
+
+void ClientSocket::send_deferred() noexcept {
+  try {
+    if (!deferred_.empty())
+      deferred_sent_ += send(std::exchange(deferred_, {}));
+  } catch (const std::exception&) {
+    failure_ = std::current_exception();
+  }
+}
+
+void ClientSocket::finish_write() {
+  if (failure_)
+    std::rethrow_exception(failure_);
+  if (!unsent_.empty())
+    wait_for(waits_for_ | EPOLLOUT);
+  connection_.transferred(std::exchange(deferred_sent_, 0));
+}
+
+std::size_t ClientSocket::send(std::string_view bytes) {
   const auto wire = stream_.encode(bytes);
   const auto sent = unsent_.empty() ? send_now(socket_.fd(), wire) : 0;
   if (sent > 0)
@@ -179,7 +248,6 @@ std::size_t ClientSocket::write(std::string_view bytes) {
   if (sent == wire.size())
     return bytes.size();
   unsent_.push(wire.substr(sent));
-  wait_for(waits_for_ | EPOLLOUT);  // an error that send_now met comes back with it
   const auto waiting = std::min(bytes.size(), wire.size() - sent);
   unreported_ += waiting;
   return bytes.size() - waiting;
@@ -197,6 +265,7 @@ void ClientSocket::write_on() {
 
 /// Not while bytes wait: it would land within a record.
 void ClientSocket::finish_stream() {
+  send_deferred();
   if (!unsent_.empty())
     return;
   if (const auto last = stream_.finish(); !last.empty())

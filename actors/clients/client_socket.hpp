@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -21,6 +22,8 @@
 #include "actors/net/stream.hpp"
 
 namespace kiwi {
+
+class ClientSocket;
 
 /// What a client's socket needs of the actor that owns it. `client` is its ClientConnection::id().
 class ClientHost {
@@ -36,6 +39,8 @@ class ClientHost {
   virtual void give_up_after(std::uint64_t client, std::chrono::milliseconds limit) = 0;
   /// A socket has input for which the backlogs have no room: ClientSocket::retry is due from time to time.
   virtual void overflowed() = 0;
+  /// True: the socket keeps its replies until the host calls send_deferred() and finish_write().
+  virtual bool defer_write(ClientSocket&) { return false; }
   /// It may be destroyed as soon as none of its functions is running.
   virtual void ended(std::uint64_t client) = 0;
 };
@@ -65,6 +70,15 @@ class ClientSocket final : public ClientTransport {
   /// Writes what the kernel takes, which epoll reports only once that is much, and reads what overflowed.
   void retry(std::span<char> buffer);
 
+  // --- For IO threads (threaded_io.hpp)
+  /// For these events ready() would do nothing but read, and pass the input on.
+  bool only_reads(std::uint32_t events) const;
+  /// These two touch only this socket, so any thread may call them while the owner's waits. The next ready()
+  /// or finish_write() does the rest, or throws what they have caught.
+  void read_and_parse(std::size_t most) noexcept;
+  void send_deferred() noexcept;
+  void finish_write();
+
   std::uint64_t backlog_bytes() const { return backlog_.size(); }
   bool overflows() const { return overflow_ms_.has_value(); }
   /// Since a byte came or left.
@@ -92,7 +106,16 @@ class ClientSocket final : public ClientTransport {
   void end() override;
 
  private:
+  /// What read_and_parse() has received.
+  struct Input {
+    std::optional<std::size_t> bytes;  // decoded; nothing: the stream has failed
+  };
+
   void read(std::span<char> buffer, bool broken);
+  void finish_read(Input input);
+  /// Returns how many of the bytes have left; the rest is in unsent_.
+  std::size_t send(std::string_view bytes);
+  void wait_for_next(bool was_full);
   void read_ahead(std::span<char> buffer);
   /// Empty also when the stream has failed, which ends the connection.
   std::string_view decode(std::string_view wire);
@@ -111,6 +134,10 @@ class ClientSocket final : public ClientTransport {
   ByteQueue unsent_;  // what the kernel has not taken yet, encoded
   // Bytes of replies that are not reported as sent. Invariant: <= unsent_.size(), and 0 only with it.
   std::size_t unreported_ = 0;
+  std::optional<Input> input_;
+  std::string deferred_;           // replies, not encoded; empty unless unsent_ is
+  std::size_t deferred_sent_ = 0;  // for finish_write() to report
+  std::exception_ptr failure_;     // of an IO thread
   std::uint64_t active_ms_;
   std::optional<std::uint64_t> overflow_ms_;  // since when input waits that the backlogs have no room for
   bool input_over_ = false;

@@ -4,16 +4,16 @@
 #include <exception>
 #include <optional>
 #include <span>
-#include <unordered_map>
 #include <utility>
 
+#include "actors/clients/access_warnings.hpp"
 #include "actors/clients/client_socket.hpp"
+#include "actors/clients/threaded_io.hpp"
 #include "actors/net/listener.hpp"
 #include "actors/net/node_tls.hpp"
 #include "actors/net/poll_set.hpp"
 #include "actors/net/tls_acceptor.hpp"
 #include "actors/runtime/io_thread.hpp"
-#include "messages/parse_address.hpp"
 #include "server/refusal.hpp"
 
 namespace kiwi {
@@ -88,6 +88,7 @@ struct ServerState : ClientHost {
     shared = std::move(with);
     shared->options.environment->instruments->open_port(shared->registry);
     shared->admission = Admission(shared->options.admission);
+    threaded_io = ThreadedIo(shared->options.io_threads);
     shared->options.environment->acl->on_change([address = self->address()] {
       if (const auto server = caf::actor_cast<caf::actor>(address))
         caf::anon_send(server, UsersChanged{});
@@ -127,6 +128,7 @@ struct ServerState : ClientHost {
     const auto each = std::span(buffer).first(
         waiting > 0 ? ClientSocket::part_of(shared->options.max_waiting_bytes, waiting)
                     : ClientSocket::part_of(most, events.size()));
+    threaded_io.read(events, clients, each.size());
     for (const auto& event : events) {
       if (event.data.u64 == kDoor)
         accept_clients();
@@ -138,7 +140,10 @@ struct ServerState : ClientHost {
 
   void answered(Answers& m) {
     begin_turn();
+    threaded_io.begin_writes();
     shared->group.answered(m, turn_ms);
+    for (const auto client : threaded_io.write())
+      with_client(client, [](ClientSocket& c) { c.finish_write(); });
     if (m.sent_us != 0 && shared->options.stages)
       shared->options.stages->record_since(Stage::reply, m.sent_us);
     // Who has its answer asks again, and the replica waits for that, so that they all go together.
@@ -418,6 +423,7 @@ struct ServerState : ClientHost {
     if (!std::exchange(backlog_check_scheduled, true))
       self->delayed_send(self, kBacklogCheck, CheckBacklogs{});
   }
+  bool defer_write(ClientSocket& socket) override { return threaded_io.defer_write(socket); }
   void ended(std::uint64_t client) override { gone.push_back(client); }
 
   Self self;
@@ -425,8 +431,9 @@ struct ServerState : ClientHost {
   PollSet sockets;
   std::optional<Listener> door;
   std::optional<TlsAcceptor> handshakes;
-  std::unordered_map<std::uint64_t, std::unique_ptr<ClientSocket>> clients;  // by id; never iterated
-  std::vector<std::uint64_t> gone;                                           // go at the end of the turn
+  ThreadedIo threaded_io;
+  ThreadedIo::Clients clients;      // by id; never iterated
+  std::vector<std::uint64_t> gone;  // go at the end of the turn
   std::uint64_t turn_ms = 0;
   std::uint64_t read_before = 0;     // bytes of all clients, before the last look
   std::uint64_t admitted_bytes = 0;  // taken from the queue since the IO loop looked at other sockets
@@ -456,17 +463,6 @@ ServerImpl::behavior_type redis_server(ServerState::Self self, std::shared_ptr<R
       [state](UsersChanged) { state->users_changed(); },
       [self](caf::close_atom) { self->quit(); },
   };
-}
-
-void warn_of_easy_access(const RedisOptions& options) {
-  const auto& acl = *options.environment->acl;
-  if (acl.is_open() && !is_loopback(options.bind_address))
-    options.log->warn(
-        "event=no_password address={} help=\"whoever reaches this port can do everything; see "
-        "docs/security.md\"",
-        options.bind_address);
-  if (acl.has_recovery_user())
-    options.log->warn("event=recovery_user_enabled help=\"remove --recovery-password after the repair\"");
 }
 
 }  // namespace

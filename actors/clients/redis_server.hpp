@@ -15,6 +15,7 @@
 #include "actors/clients/admission.hpp"
 #include "actors/exporter/exporter.hpp"
 #include "actors/interfaces.hpp"
+#include "actors/runtime/parallel_for.hpp"
 #include "messages/resp_parser.hpp"
 #include "messages/stage_times.hpp"
 #include "server/environment.hpp"
@@ -56,6 +57,7 @@ struct RedisOptions {
   std::uint64_t total_reply_bytes = ~std::uint64_t{0};
   /// While all subscribers together have not taken so much, each may leave only a little.
   std::uint64_t total_subscriber_bytes = 1u << 30;
+  ParallelFor io_threads;  // empty: CAF's IO thread does everything
 };
 
 struct RedisServer {

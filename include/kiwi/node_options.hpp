@@ -145,12 +145,15 @@ struct NodeOptions {
   /// The flags --http-*.
   HttpOptions http;
 
-  // --- One bound of memory
+  // --- Memory and cores
 
   /// Shared out among caches, write buffers, log entries and clients; at least 96 MiB. 0: each has its own
   /// limit. A cache_bytes that is given counts against it; other limits are lowered to their share. What the
   /// application itself takes, its own state machine or log store included, comes on top.
   std::uint64_t memory_bytes = 0;
+  /// Threads that read, parse and write for the Redis port, CAF's IO thread included. 0: half of the cores,
+  /// at most 4.
+  std::uint32_t io_threads = 0;
 };
 
 }  // namespace kiwi

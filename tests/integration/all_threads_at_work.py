@@ -17,7 +17,8 @@ from kiwi.cluster import Cluster
 
 KEYS = 20_000
 PATIENCE = 120.0
-OPTIONS = ["--log-keep", "256KiB", "--log-laggard", "2MiB", "--cache", "4MiB", "--scrub-rate", "1MiB", "--worker-threads", "2"]
+OPTIONS = ["--log-keep", "256KiB", "--log-laggard", "2MiB", "--cache", "4MiB", "--scrub-rate", "1MiB", "--worker-threads", "2",
+           "--io-threads", "3"]
 
 
 def key(rng):

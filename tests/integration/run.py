@@ -73,6 +73,7 @@ TESTS = [
     Test("overload", 300, in_quick=False),
     Test("write_before_read", 400, in_quick=False, lane="waits"),
     Test("connections", 180, in_quick=False, lane="waits"),
+    Test("io_threads", 180),
     Test("bad_peers", 180, in_quick=False),
     Test("tls_clients", 240, in_quick=False, lane="waits"),
     Test("tls_cluster", 400, in_quick=False, lane="waits"),

@@ -37,6 +37,7 @@ kiwi_test(actor_test
     raft_core/raft_follow_up_test.cpp
     lifecycle/standby_actor_test.cpp
     lifecycle/replica_test.cpp
+    clients/command_reader_test.cpp
   LINK kiwi::actors kiwi::storage_testing
   PCH_OF actors_room_watch_test)
 

@@ -5,3 +5,4 @@ kiwi_test(memory_shares_test SOURCES memory_shares_test.cpp LINK kiwi::embedding
 kiwi_test(conformance_test SOURCES log_conformance_test.cpp machine_conformance_test.cpp LINK kiwi::conformance)
 kiwi_test(simulator_test SOURCES simulator_test.cpp ${PROJECT_SOURCE_DIR}/examples/lock_service/lock_table_test.cpp
   LINK kiwi::simulator)
+kiwi_test(io_threads_test SOURCES os/io_threads_test.cpp LINK kiwi::embedding_base)
