@@ -66,7 +66,7 @@ struct Options {
   std::uint16_t formats = kKnownFormats;
   /// As leader it raises the feature level once every member supports a higher one.
   bool activates = false;
-  /// Durable entries that stay in memory for a follower or the state machine that lags; see max_cached_bytes.
+  /// Committed entries kept in memory for a follower or the state machine that lags; see max_cached_bytes.
   std::uint64_t max_lagging_bytes = ~std::uint64_t{0};
 };
 

@@ -171,8 +171,10 @@ void Core::evict() {
         done = std::min(done, p.next() - 1);
   }
   log_.evict(done, options_.max_cached_bytes);
-  log_.evict(writes_.durable(), options_.max_cached_bytes +
-                                    std::min(options_.max_uncommitted_bytes, options_.max_lagging_bytes));
+  // Committed ones only: propose() counts the uncommitted entries that are in memory.
+  if (options_.max_lagging_bytes < options_.max_uncommitted_bytes)
+    log_.evict(std::min(commit_, writes_.durable()), options_.max_cached_bytes + options_.max_lagging_bytes);
+  log_.evict(writes_.durable(), options_.max_cached_bytes + options_.max_uncommitted_bytes);
 }
 
 }  // namespace kiwi::raft

@@ -85,6 +85,21 @@ TEST(ReplicationLimits, WhatIsKeptForAStateMachineThatLagsHasALimitOfItsOwn) {
   EXPECT_LE(n.core.log_bytes_in_memory(), 1500u);
 }
 
+TEST(ReplicationLimits, UncommittedBytesAreBoundedHoweverLittleIsKeptInMemory) {
+  Options o = Lone::options(1);
+  o.max_uncommitted_bytes = 1000;
+  o.max_cached_bytes = 100;
+  o.max_lagging_bytes = 100;
+  Lone n(o, restored({}, {}, voters(3)));
+  n.win(2);
+  int accepted = 0;
+  for (; accepted < 100 && n.core.propose(EntryKind::command, Bytes::copy_of("x")); ++accepted) {
+    n.take();
+    n.sync();
+  }
+  EXPECT_EQ(accepted, (1000 - 64) / 65);
+}
+
 /// Node 2 acknowledges everything; node 3 hesitates, with its window full.
 struct FollowerHesitates : testing::Test {
   static Options small() {
