@@ -48,6 +48,9 @@ kiwi_library(actors
     ${KIWI_PEER_SOURCES}
     clients/connection_export.cpp
     exporter/exporter.cpp
+    raft_core/raft_readers.cpp
+    raft_core/reader_pool.cpp
+    state_machine/reader_actor.cpp
   FAULT_SOURCES
     adaptor.cpp
     clients/client_connection.cpp

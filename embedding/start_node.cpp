@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <future>
+#include <thread>
 #include <utility>
 
 #include "actors/lifecycle/replica_network.hpp"
@@ -180,6 +181,8 @@ ReplicaOptions replica_options(const NodeOptions& o) {
   r.disk_reserve_bytes = o.disk_reserve_bytes;
   r.place = o.owns_io_thread ? CorePlace::io_thread : CorePlace::scheduler;
   r.prompt_log = o.owns_io_thread;
+  // They mostly wait for the disk, which serves several reads at a time.
+  r.readers = std::clamp(4 * std::thread::hardware_concurrency(), 8u, 32u);
   r.on_background_thread = [nice = o.background_nice] { lower_own_priority(nice); };
   r.forward = o.follower_mode == FollowerMode::forward;
   r.master_name = o.sentinel_master_name;

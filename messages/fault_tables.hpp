@@ -103,6 +103,7 @@ struct MutantRow {
   X(popped_after_timeout,        "K101", "a blocked client's timeout does not await the pop that is in flight")             \
   X(apply_ignores_user,          "K102", "an entry runs without the permissions of its user being checked")                 \
   X(import_ignores_position,     "K110", "a batch of an import that was sent twice is executed twice")                      \
+  X(reader_sees_later_writes,    "K120", "a reader's view shows what was written after it was taken")                       \
   X(always_wrong,                "K19", "the canary: every 50th answer to a read of a string is another one")
 
 struct MarkRow {
@@ -190,6 +191,9 @@ struct MarkRow {
   X("read.round_waited",         "a round of reads waited for the answers to those before")                          \
   X("read.waited_for_apply",     "a confirmed read waited until its index was applied")                              \
   X("read.failed_at_step_down",  "a waiting read failed because leadership was lost")                                \
+  X("read.deferred",             "a read was left to a reader, with a view of the state")                            \
+  X("read.passed_by_write",      "a write changed a row that a reader's view still shows as it was")                 \
+  X("read.no_view",              "the state machine ran a slow read itself: its views were at their limit")          \
   X("read.held",                 "a reply waits until the time it is true for is in the log")                        \
   X("read.released",             "a held reply was released by an applied stamp")                                    \
   X("write.unknown",             "a client was told that the outcome of its write is unknown")                       \

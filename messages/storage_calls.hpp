@@ -96,6 +96,7 @@ struct StateQuery {
   std::uint64_t token = 0;   // the asker's, echoed
   std::uint64_t now_ms = 0;  // the leader's time; 0: a stale read, which uses the applied stamp (rule 8)
   Bytes payload;             // an encoded ClientRequest
+  bool may_defer = false;    // the asker takes StateAnswer::deferred
   auto fields() { return std::tie(token, now_ms, payload); }
 };
 
@@ -107,6 +108,8 @@ struct StateQueryBatch {
   bool continues = false;
   auto fields() { return std::tie(stamp, queries, continues); }
 };
+
+struct DeferredQuery;
 
 struct StateAnswer {
   static constexpr const char* name = "StateAnswer";
@@ -120,6 +123,8 @@ struct StateAnswer {
   /// Not answered: the replies of this batch are too large together. Nothing was done.
   bool overloaded = false;
   std::shared_ptr<ScriptCalls> script_calls = {};  // null: there were none
+  /// Not null: not answered yet; a reader does that (statemachine/state_view.hpp).
+  std::shared_ptr<DeferredQuery> deferred = {};
   auto fields() { return std::tie(token, needs_tick_ms, reply, overloaded); }
 };
 

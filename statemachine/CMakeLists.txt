@@ -6,14 +6,18 @@ kiwi_library(statemachine
     backup/verify_data.cpp
     backup/verify_snapshots.cpp
     engine/data_format.cpp
+    engine/data_view.cpp
     engine/expiry_index.cpp
     engine/key_cursor.cpp
     engine/new_table.cpp
     engine/old_generations.cpp
+    engine/overlay_views.cpp
     engine/pinned_state.cpp
+    engine/prefetched_rows.cpp
     engine/record_cache.cpp
     engine/write_back.cpp
     redis/digest.cpp
+    redis/queries.cpp
     redis/rdb_export.cpp
     redis/redis_machine_open.cpp
     redis/users_copy.cpp
@@ -137,6 +141,7 @@ kiwi_library(statemachine
     redis/checkpoint.cpp
     engine/database.cpp
     engine/generation.cpp
+    engine/generation_view.cpp
     engine/key_memory.cpp
     engine/overlay.cpp
     redis/redis_machine.cpp
@@ -144,6 +149,7 @@ kiwi_library(statemachine
     sessions.cpp
     redis/watches.cpp
     redis/redis_machine_prompt.cpp
+    redis/redis_machine_queries.cpp
     redis/redis_machine_snapshots.cpp
     redis/redis_machine_write.cpp
     transaction/transaction.cpp

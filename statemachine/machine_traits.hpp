@@ -34,6 +34,8 @@ struct MachineTraits {
   bool persists_state = false;
   /// Its install_snapshot() uses storage::begin_install, whose intent makes Kiwi's own record unnecessary.
   bool writes_install_intent = false;
+  /// It may leave queries to reader actors (statemachine/state_view.hpp), so the node starts some.
+  bool defers_queries = false;
 };
 
 }  // namespace kiwi

@@ -25,6 +25,7 @@ void RaftState::start() {
     tracer.emplace(options.tracer, options.stages);
   if (snapshots)
     self->send(snapshots, ConnectOutlet{caf::actor_cast<SnapshotOutlet>(self)});
+  watch_readers();
   follow_membership();
   tick();
 }
@@ -296,6 +297,7 @@ void RaftState::apply(std::vector<Entry> entries, std::vector<ReadsBetween> read
   applying.push_back(std::move(batch));
   if (!reads.empty())
     note_queries(1);
+  for (auto& there : reads) allow_deferral(there.queries);
   self->request(storage, caf::infinite, ApplyBatch{{}, std::move(entries), std::move(reads)})
       .then([this](Applied& m) { applied(m); },
             [this](const caf::error& e) { fail(e, StorageSubject::state_machine, StorageVerb::write); });
@@ -323,6 +325,7 @@ void RaftState::applied(Applied& m) {
   core->data_durable(m.durable);
   if (!m.reads.empty())
     note_queries(-1);
+  reader_pool.begin_batch();
   for (auto& answers : m.reads) queries_answered(answers);
   release_held(m.stamp_ms);
   drain_expired();
@@ -434,6 +437,7 @@ ReplicaImpl::behavior_type raft_behavior(RaftState::Self self, std::shared_ptr<R
   s->options = std::move(start->options);
   s->storage = std::move(start->storage);
   s->snapshots = std::move(start->snapshots);
+  s->readers = std::move(start->readers);
   s->options.raft.installs_snapshots = static_cast<bool>(s->snapshots);
   s->options.raft.tick_us = std::uint64_t{s->options.tick_ms} * 1000;
   KIWI_ASSERT(!s->options.raft.lease || s->options.steady_clock_us, "leases need a steady clock");

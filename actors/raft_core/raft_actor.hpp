@@ -5,6 +5,7 @@
 //
 //   raft_actor.cpp    the driver loop and the behaviour
 //   raft_clients.cpp  commands in, answers out: who waits for what
+//   raft_readers.cpp  reads that run beside the state machine
 //   raft_forwarding.cpp  commands that a node serves whoever leads, and the leader's side of that
 //   raft_levels.cpp   commands that need a feature level which is not active
 //   raft_peers.cpp    who may speak to us
@@ -29,10 +30,12 @@
 #include "actors/raft_core/command_tracer.hpp"
 #include "actors/raft_core/forwarder.hpp"
 #include "actors/raft_core/observer.hpp"
+#include "actors/raft_core/reader_pool.hpp"
 #include "actors/raft_core/replica_options.hpp"
 #include "actors/raft_core/room_watch.hpp"
 #include "actors/raft_core/round_pace.hpp"
 #include "actors/runtime/by_token.hpp"
+#include "actors/state_machine/reader_actor.hpp"
 #include "raft/core.hpp"
 
 namespace kiwi {
@@ -59,6 +62,7 @@ struct RaftState {
   ~RaftState() {
     if (joining)
       caf::anon_send_exit(joining, caf::exit_reason::user_shutdown);
+    for (const auto& reader : readers) caf::anon_send_exit(reader, caf::exit_reason::user_shutdown);
   }
 
   /// A proposal, until it is applied or given up.
@@ -236,6 +240,12 @@ struct RaftState {
   bool deliver_answers();
   NodeAddress leader_address() const;
 
+  // --- raft_readers.cpp
+  void watch_readers();
+  void allow_deferral(std::vector<StateQuery>& queries) const;
+  /// Gives each idle reader some of what waits.
+  void ask_readers();
+
   // --- raft_forwarding.cpp
   bool can_forward() const;
   bool goes_to_forwarder(const ClientCommand& command) const;
@@ -365,6 +375,8 @@ struct RaftState {
   std::unique_ptr<raft::Core> core;
   StorageActor storage;
   SnapshotBuilderActor snapshots;  // null: this replica has none
+  std::vector<ReaderActor> readers;
+  ReaderPool reader_pool;
   std::map<NodeId, PeerActor> peers;
   std::map<NodeId, Link> links;                   // same keys as `peers`
   std::map<NodeId, NodeAddress> strangers;        // see meet_stranger
@@ -453,7 +465,8 @@ struct ReplicaStart {
   raft::Restored restored;
   std::vector<PeerBinding> bindings;
   StorageActor storage;
-  SnapshotBuilderActor snapshots;  // may be null
+  SnapshotBuilderActor snapshots;         // may be null
+  std::vector<ReaderActor> readers = {};  // they end with the raft actor
 };
 
 ReplicaActor spawn_raft(caf::actor_system& system, ReplicaStart start);

@@ -251,12 +251,16 @@ void RaftState::ask_machine(StateQueryBatch batch, QueryKind kind) {
   if (counted)
     note_queries(1);
   const auto asked_us = tracer ? now_us() : 0;
+  const bool continues = batch.continues;
+  allow_deferral(batch.queries);
   self->request(storage, caf::infinite, std::move(batch))
       .then(
-          [this, counted, asked_us](StateAnswers& m) {
+          [this, counted, asked_us, continues](StateAnswers& m) {
             if (tracer)
               tracer->machine_answered(asked_us);
             const bool round_may_begin = note_queries(counted ? -1 : 0);
+            if (!continues)
+              reader_pool.begin_batch();
             queries_answered(m);
             if (!deliver_answers() && round_may_begin)
               schedule_drive();
@@ -266,6 +270,11 @@ void RaftState::ask_machine(StateQueryBatch batch, QueryKind kind) {
 
 void RaftState::queries_answered(StateAnswers& m) {
   for (auto& a : m.answers) {
+    if (a.deferred != nullptr) {
+      if (reading.find(a.token) != nullptr)
+        reader_pool.add(std::move(a.deferred), now_ticks);
+      continue;
+    }
     auto read = reading.take(a.token);
     if (!read)
       continue;  // given up meanwhile
@@ -292,6 +301,7 @@ void RaftState::queries_answered(StateAnswers& m) {
       answer(read->origin, std::move(response), std::move(a.script_calls));
     }
   }
+  ask_readers();
 }
 
 void RaftState::release_held(std::uint64_t stamp_ms) {
@@ -436,6 +446,7 @@ void RaftState::give_up_old() {
     auto read = reading.take_oldest();
     refuse(read.origin, AnswerKind::no_leader);  // reads have no effect: surely not done
   }
+  reader_pool.drop_added_before(now_ticks - std::min(now_ticks, limit));
   auto late =
       std::stable_partition(held.begin(), held.end(), [&](const Held& h) { return !old(h.since_tick); });
   for (auto h = late; h != held.end(); ++h) refuse(h->origin, AnswerKind::no_leader);

@@ -78,6 +78,8 @@ struct ReplicaOptions {
   /// Takes the spans of sampled commands, and needs `stages` for its clock. Null: nothing is traced.
   std::shared_ptr<Tracer> tracer = {};
   std::shared_ptr<spdlog::logger> log;
+  /// Reader actors, if the state machine defers queries. 0: it answers all of them itself.
+  std::uint32_t readers = 0;
 };
 
 }  // namespace kiwi

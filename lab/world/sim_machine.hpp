@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "lab/chance.hpp"
+#include "lab/world/observed_view.hpp"
 #include "lab/world/observer.hpp"
 #include "statemachine/redis/redis_machine.hpp"
 #include "statemachine/state_machine.hpp"
@@ -81,8 +82,7 @@ class SimStateMachine final : public StateMachine {
       return std::nullopt;
     auto done = inner_->query_at_once(queries);
     if (done && observer_ != nullptr)
-      for (std::size_t i = 0; i < queries.size(); ++i)
-        observer_->queried(node_, done->applied, queries[i], done->answers[i]);
+      for (std::size_t i = 0; i < queries.size(); ++i) observe(done->applied, queries[i], done->answers[i]);
     return done;
   }
   std::function<void()> work_aside() override {
@@ -109,7 +109,7 @@ class SimStateMachine final : public StateMachine {
       return inner_->query_each(queries, take);
     const auto applied = inner_->applied_state().applied.index;
     return inner_->query_each(queries, [&, next = queries.begin()](StateAnswer answer) mutable {
-      observer_->queried(node_, applied, *next++, answer);
+      observe(applied, *next++, answer);
       return take(std::move(answer));
     });
   }
@@ -202,6 +202,15 @@ class SimStateMachine final : public StateMachine {
     std::unique_ptr<SnapshotBuilder> inner_;
   };
 
+  void observe(Index applied, const StateQuery& query, StateAnswer& answer) {
+    if (answer.deferred == nullptr)
+      return observer_->queried(node_, applied, query, answer);
+    // Queries that share a view go on sharing one, so that readers get them in batches.
+    auto view = last_view_.lock();
+    if (view == nullptr || !view->wraps(*answer.deferred->view))
+      last_view_ = view = std::make_shared<ObservedView>(answer.deferred->view, node_, *observer_);
+    answer.deferred->view = std::move(view);
+  }
   void tell_digest(bool flushing) {
     // Also without a digest it is worth knowing that this state may become durable.
     StateDigest digest;
@@ -250,6 +259,7 @@ class SimStateMachine final : public StateMachine {
   std::uint64_t most_batches_;
   std::uint64_t left_ = 0;
   Index told_durable_;
+  std::weak_ptr<const ObservedView> last_view_;
   NodeId node_;
   Observer* observer_;
   std::function<bool()> readable_;

@@ -23,6 +23,7 @@ namespace {
 /// Batches between two flushes of the memtable, at most.
 constexpr std::uint64_t kMostBatches = 4000;
 constexpr std::uint64_t kZeroesAheadBytes = 8192;
+constexpr std::uint32_t kReaders = 3;
 constexpr std::uint64_t kSmallLog = 4 << 10, kSmallLogFile = 32 << 10;
 
 std::string seconds_text(Time time) {
@@ -175,6 +176,7 @@ NodeStart SimNode::node_start(OpenedReplica opened) {
   r.unix_clock_ms = [this] { return time_.unix_ms(host_.world_now()); };
   r.steady_clock_us = [this] { return time_.steady_us(host_.world_now()); };
   r.prompt_log = happens(ChanceStream(options_.seed, entity(), "prompt log").at(life_), 0.5);
+  r.readers = kReaders;
   r.log = logger_;
   r.make_peer = [this](const Member& peer, const Hello& own, const ReplicaActor& replica) {
     return make_peer(peer, own, replica);

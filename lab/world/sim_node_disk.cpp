@@ -10,7 +10,8 @@ constexpr Time kNever = std::chrono::hours(24 * 365);
 
 Time SimNode::hold(const ScheduledActor& actor, bool again) {
   const bool log = actor.role == "log-store" || actor.role == "prompt-log";
-  if (!log && actor.role != "state-machine")
+  const bool reads = actor.role == "reader";
+  if (!log && !reads && actor.role != "state-machine")
     return Time{0};
   if (again) {
     // Still at work on what came meanwhile; after a sync that is the next batch, with a sync of its own.
@@ -27,7 +28,7 @@ Time SimNode::hold(const ScheduledActor& actor, bool again) {
   const std::string dir = std::string(kNodeDir) + (log ? "/log/" : "/data/");
   for (auto op : {DiskOp::append, DiskOp::sync, DiskOp::read}) {
     // Apply and queries of the state machine neither sync nor append to a log of its own.
-    if (log ? op == DiskOp::read : op == DiskOp::sync)
+    if (reads ? op != DiskOp::read : op == (log ? DiskOp::read : DiskOp::sync))
       continue;
     const auto more = faults.delay(op,
                                    log                  ? FileClass::log_wal
@@ -54,6 +55,7 @@ void SimNode::disk_changed() {
   coordinator_->hold_again("log-store");
   coordinator_->hold_again("prompt-log");
   coordinator_->hold_again("state-machine");
+  coordinator_->hold_again("reader");
 }
 
 }  // namespace kiwi::lab

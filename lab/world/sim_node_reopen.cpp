@@ -19,6 +19,9 @@ Result<std::unique_ptr<StateMachine>> SimNode::open_redis_machine(const std::str
   // In every other life nothing is durable before a flush.
   if (happens(ChanceStream(options_.seed, life, "tables").at(0), 0.5))
     options.least_table_bytes = ~std::uint64_t{0};
+  // Few keys rarely miss a cache, so in every other life readers get most reads that are not done inline.
+  if (const ChanceStream readers(options_.seed, life, "readers"); happens(readers.at(0), 0.5))
+    options.query_steps = below(readers.at(1), 2);
   options.before_durable = [this](Index applied) {
     if (seat_ != nullptr)
       seat_->may_come_back_to(applied);

@@ -186,9 +186,12 @@ class Database::Listener : public rocksdb::EventListener {
     }
   }
   void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status* status) override {
+    fail(state_machine_error(StorageVerb::sync, *status, "background job"));
+  }
+  void fail(const StorageError& cause) {
     const std::lock_guard lock(mutex);
     if (!error)
-      error = state_machine_error(StorageVerb::sync, *status, "background job");
+      error = cause;
     failed = true;
   }
 
@@ -253,14 +256,34 @@ Result<void> Database::reopen() {
   return {};
 }
 
-bool Database::get(std::string_view row, rocksdb::PinnableSlice& value) {
+bool Database::get(std::string_view row, rocksdb::PinnableSlice& value, const rocksdb::Snapshot* snapshot) {
   value.Reset();
-  auto status = db_->Get(read_options_, db_->DefaultColumnFamily(), {row.data(), row.size()}, &value);
+  auto options = read_options_;
+  options.snapshot = snapshot;
+  auto status = db_->Get(options, db_->DefaultColumnFamily(), {row.data(), row.size()}, &value);
   if (status.ok())
     return true;
   if (status.IsNotFound())
     return false;
   throw StorageFailure(state_machine_error(StorageVerb::read, status, options_.dir));
+}
+
+std::vector<bool> Database::get_many(std::span<const std::string> rows,
+                                     std::span<rocksdb::PinnableSlice> values,
+                                     const rocksdb::Snapshot* snapshot) {
+  auto options = read_options_;
+  options.snapshot = snapshot;
+  const std::vector<rocksdb::Slice> keys(rows.begin(), rows.end());
+  std::vector<rocksdb::Status> statuses(rows.size());
+  db_->MultiGet(options, db_->DefaultColumnFamily(), keys.size(), keys.data(), values.data(), statuses.data(),
+                true);
+  std::vector<bool> found;
+  for (const auto& status : statuses) {
+    if (!status.ok() && !status.IsNotFound())
+      throw StorageFailure(state_machine_error(StorageVerb::read, status, options_.dir));
+    found.push_back(status.ok());
+  }
+  return found;
 }
 
 std::optional<bool> Database::get_in_memory(std::string_view row, rocksdb::PinnableSlice& value) {
@@ -417,6 +440,8 @@ std::optional<StorageError> Database::background_error() {
   const std::lock_guard lock(listener_->mutex);
   return listener_->error;
 }
+
+void Database::report_failure(const StorageError& error) { listener_->fail(error); }
 
 void Database::mark_damaged(const std::string& cause) { mark_data_damaged(*env_, options_.dir, cause); }
 

@@ -2,7 +2,7 @@
 
 // The data database: RocksDB as this folder needs it. Every failing call throws StorageFailure, except where
 // a Result is returned. One owner, one thread, but for write(), write_table(), flush(),
-// hurry() and flushing().
+// hurry(), flushing(), report_failure(), unpin() and reads as of a snapshot.
 
 #include <atomic>
 #include <cstdint>
@@ -11,6 +11,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -63,7 +64,10 @@ class Database {
   ~Database();
 
   /// False: no such row.
-  bool get(std::string_view row, rocksdb::PinnableSlice& value);
+  bool get(std::string_view row, rocksdb::PinnableSlice& value, const rocksdb::Snapshot* snapshot = nullptr);
+  /// As get() for each. Requires sorted rows, and as many unused values.
+  std::vector<bool> get_many(std::span<const std::string> rows, std::span<rocksdb::PinnableSlice> values,
+                             const rocksdb::Snapshot* snapshot);
   /// As get(), but never reads the disk. Nothing: that would be needed, or the lookup failed.
   std::optional<bool> get_in_memory(std::string_view row, rocksdb::PinnableSlice& value);
   /// Not durable before a flush. `applied` is what the batch brings the state to. Any thread, one at a time.
@@ -101,6 +105,8 @@ class Database {
   Index written() const;
   /// The first failure of a background job, if there was one.
   std::optional<StorageError> background_error();
+  /// A reader's failure counts as that of a background job.
+  void report_failure(const StorageError& error);
 
   /// Leaves a file that makes every later open() a refusal with StorageKind::corruption and this cause.
   void mark_damaged(const std::string& cause);

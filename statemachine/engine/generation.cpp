@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "messages/fault_points.hpp"
+#include "statemachine/engine/generation_view.hpp"
 #include "statemachine/engine/prefetch.hpp"
 
 namespace kiwi {
@@ -40,11 +41,18 @@ bool Generation::fetch_content(std::uint64_t hash) const {
 
 Generation::Entry& Generation::add(std::uint64_t hash, std::string_view key,
                                    data_format::KeyspaceId keyspace) {
+  const auto lock = is_viewed() ? std::unique_lock(mutex_) : std::unique_lock<std::mutex>();
   auto& shard = index_[shard_number(hash)];
   shard.make_room_for_one();
-  entries_.push_back({hash, std::string(key), keyspace, false, {}});
+  entries_.push_back(
+      {hash, std::string(key), keyspace, static_cast<std::uint32_t>(entries_.size()), false, {}});
   shard.put({hash, &entries_.back()});
   return entries_.back();
+}
+
+void Generation::preserve_for_views(const Entry& entry) {
+  const std::lock_guard lock(mutex_);
+  for (auto* view : views_) view->keep(entry);
 }
 
 bool Generation::destroy_some(std::size_t most) {
@@ -76,14 +84,6 @@ void Generation::Shard::put(const Place& place) {
   while (places[at].entry != nullptr) at = (at + 1) & mask();
   places[at] = place;
   ++used;
-}
-
-const Generation::Order& Generation::keys_in_order() {
-  for (; in_order_ < changed.size(); ++in_order_)
-    if (const auto* entry = changed[in_order_]; entry->keyspace != kOfPages)
-      order_.emplace(Position{entry->keyspace, entry->hash ^ keyspace_salt(entry->keyspace), entry->key},
-                     entry);
-  return order_;
 }
 
 std::vector<data_format::RowRange> Generation::dropped_rows() const {

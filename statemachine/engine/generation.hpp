@@ -4,11 +4,13 @@
 // While it is written, and until the next one is, it is also the memory of what it holds.
 
 #include <array>
+#include <atomic>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <mutex>
 #include <set>
 #include <span>
 #include <string>
@@ -30,7 +32,10 @@ constexpr std::uint64_t keyspace_salt(data_format::KeyspaceId keyspace) {
   return keyspace * 0x9e3779b97f4a7c15ull;
 }
 
-/// Filled by one thread (Overlay). Once it is not changed any more, several may read it.
+class GenerationView;
+
+/// Filled by one thread (Overlay). Once it is not changed any more, several may read it; before, only through
+/// a GenerationView.
 struct Generation {
   struct Slot {
     bool in_database = false;  // a row is there, or will be before this generation's rows
@@ -44,7 +49,8 @@ struct Generation {
     std::uint64_t hash = 0;  // salted
     std::string key;
     data_format::KeyspaceId keyspace = 0;
-    bool listed = false;  // in `changed`
+    std::uint32_t number = 0;  // its position in entries()
+    bool listed = false;       // in `changed`
     Slot slot;
   };
   using Deadline = std::pair<std::uint64_t, std::string>;
@@ -89,6 +95,14 @@ struct Generation {
   bool fetch_content(std::uint64_t hash) const;
   /// Requires a key that it does not know. The entry stays where it is.
   Entry& add(std::uint64_t hash, std::string_view key, data_format::KeyspaceId keyspace = 0);
+  /// Before any change to the slot of an entry that was there before this transaction.
+  void preserve(const Entry& entry) {
+    if (is_viewed())
+      preserve_for_views(entry);
+  }
+  bool is_viewed() const { return viewed_.load(std::memory_order_acquire); }
+  /// About what the copies take that preserve() has made for the views that are still open.
+  std::uint64_t preserved_bytes() const { return preserved_bytes_.load(std::memory_order_relaxed); }
   std::size_t size() const { return entries_.size(); }
   /// For one that nobody looks into any more: destroys up to `most` entries, and as many deadlines. True:
   /// there are others.
@@ -98,9 +112,6 @@ struct Generation {
   void collect(RowSink& rows) const;
   /// To be deleted before the changes are written.
   std::vector<data_format::RowRange> dropped_rows() const;
-  /// The keys in `changed`. Made at the first call, so that only those who scan pay for it, and extended by
-  /// later ones. The owner's thread may call it while another one collects.
-  const Order& keys_in_order();
 
   /// In the order of their first change. One whose change was rolled back stays.
   std::vector<Entry*> changed;
@@ -113,6 +124,7 @@ struct Generation {
   std::uint64_t bytes = 0;          // about what it takes in memory
 
  private:
+  friend class GenerationView;
   struct Place {
     std::uint64_t hash = 0;
     Entry* entry = nullptr;
@@ -135,12 +147,18 @@ struct Generation {
   const Shard& shard_of(std::uint64_t hash) const { return index_[shard_number(hash)]; }
   /// Of some key with this hash; null: none.
   const Entry* any_with(std::uint64_t hash) const;
+  void preserve_for_views(const Entry& entry);
   bool is_dropped(const Entry& entry) const;
   void collect_expiries(data_format::KeyspaceId keyspace, RowSink& rows) const;
   void collect_entries(std::span<const Entry* const> ordered, RowSink& rows) const;
 
+  std::mutex order_mutex_;  // of the next two; taken before mutex_
   Order order_;
-  std::size_t in_order_ = 0;  // of `changed`
+  std::size_t in_order_ = 0;  // of entries_
+  std::mutex mutex_;          // see generation_view.hpp
+  std::vector<GenerationView*> views_;
+  std::atomic<bool> viewed_ = false;
+  std::atomic<std::uint64_t> preserved_bytes_ = 0;
   std::array<Shard, kShards> index_;
   std::deque<Entry> entries_;
 };

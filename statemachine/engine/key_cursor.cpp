@@ -6,17 +6,16 @@
 
 namespace kiwi {
 
-KeyCursor::KeyCursor(Database& database, std::span<Generation* const> generations,
+KeyCursor::KeyCursor(Database& database, const rocksdb::Snapshot* snapshot, const DataView::Buffers& buffers,
                      data_format::KeyspaceId keyspace, std::uint64_t from_hash)
-    : range_(data_format::key_rows(keyspace)), upper_(range_.end) {
-  for (auto* generation : generations) {
-    const auto& order = generation->keys_in_order();
-    changes_.push_back(
-        {order.lower_bound({keyspace, from_hash, {}}), order.lower_bound({keyspace + 1, 0, {}})});
-    if (generation->erased_all)
+    : keyspace_(keyspace), range_(data_format::key_rows(keyspace)), upper_(range_.end) {
+  for (const auto& buffer : buffers) {
+    auto& changes = changes_.emplace_back(Changes{buffer.get(), buffer->seek({keyspace, from_hash, {}})});
+    changes.key = buffer->next(changes.cursor, keyspace);
+    if (buffer->erased_all())
       return;
   }
-  rows_ = database.iterate(nullptr, &upper_);
+  rows_ = database.iterate(nullptr, &upper_, snapshot);
   rows_->Seek(data_format::key_row(from_hash, {}, keyspace));
 }
 
@@ -41,28 +40,28 @@ bool KeyCursor::next() {
     const auto row = row_position();
     auto least = row;
     for (const auto& changes : changes_)
-      if (changes.at != changes.end && (!least || changes.at->first < *least))
-        least = changes.at->first;
+      if (changes.key && (!least || changes.key->position < *least))
+        least = changes.key->position;
     if (!least)
       return false;
     position_ = *least;
     row_is_used_ = row == least;
-    const Generation::Slot* youngest = nullptr;
+    std::optional<GenerationView::Key> youngest;
     for (auto& changes : changes_) {
-      if (changes.at == changes.end || changes.at->first != position_)
+      if (!changes.key || changes.key->position != position_)
         continue;
-      if (youngest == nullptr)
-        youngest = &changes.at->second->slot;
-      ++changes.at;
+      if (!youngest)
+        youngest = changes.key;
+      changes.key = changes.buffer->next(changes.cursor, keyspace_);
     }
-    if (youngest == nullptr) {
+    if (!youngest) {
       std::string_view payload;
       if (!data_format::decode_record(rows_->value().ToStringView(), meta_, payload))
         throw_corruption("the record of a key cannot be decoded");
       return true;
     }
-    if (youngest->present) {
-      meta_ = youngest->record.meta;
+    if (youngest->meta) {
+      meta_ = *youngest->meta;
       return true;
     }
   }

@@ -2,24 +2,22 @@
 
 #include <cstdint>
 #include <memory>
-#include <span>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 #include "statemachine/engine/data_format.hpp"
-#include "statemachine/engine/database.hpp"
-#include "statemachine/engine/generation.hpp"
+#include "statemachine/engine/data_view.hpp"
 
 namespace kiwi {
 
 /// Walks over the keys of one keyspace in the order of hash and key: the rows of the database, merged with
-/// the changes that it may not hold yet. Keys whose time has passed are among them. Nothing may be changed
-/// meanwhile. Throws StorageFailure.
+/// the changes that it may not hold yet. Keys whose time has passed are among them. Throws StorageFailure.
 class KeyCursor {
  public:
-  /// `generations`: the youngest first.
-  KeyCursor(Database& database, std::span<Generation* const> generations, data_format::KeyspaceId keyspace,
-            std::uint64_t from_hash);
+  /// `buffers` must outlive it. `snapshot`: null for the rows as they are now.
+  KeyCursor(Database& database, const rocksdb::Snapshot* snapshot, const DataView::Buffers& buffers,
+            data_format::KeyspaceId keyspace, std::uint64_t from_hash);
   KeyCursor(const KeyCursor&) = delete;
   KeyCursor& operator=(const KeyCursor&) = delete;
 
@@ -31,10 +29,13 @@ class KeyCursor {
 
  private:
   struct Changes {
-    Generation::Order::const_iterator at, end;
+    const GenerationView* buffer;
+    GenerationView::Cursor cursor;
+    std::optional<GenerationView::Key> key = {};  // nothing: it has no more
   };
   std::optional<Generation::Position> row_position() const;
 
+  data_format::KeyspaceId keyspace_;
   data_format::RowRange range_;
   rocksdb::Slice upper_;
   std::unique_ptr<rocksdb::Iterator> rows_;  // null: a generation hides all of them

@@ -27,6 +27,22 @@ std::uint64_t deadline_of(const Generation::Slot& slot) {
   return slot.present ? slot.record.meta.expire_at_ms : 0;
 }
 
+bool tells(const Generation::Slot& slot, bool want_payload) {
+  return !slot.present || slot.has_payload || !want_payload;
+}
+
+std::optional<Generation::Slot> look_into(const DataView& view, std::uint64_t hash, std::string_view key,
+                                          bool want_payload) {
+  for (const auto& buffer : view.buffers()) {
+    auto slot = buffer->find(hash, key);
+    if (!slot && buffer->erased_all())
+      return Generation::Slot{};
+    if (slot && tells(*slot, want_payload))
+      return slot;
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 void Overlay::foresee(std::span<const std::uint64_t> hashes) const {
@@ -41,24 +57,26 @@ void Overlay::foresee(std::span<const std::uint64_t> hashes) const {
 }
 
 void Overlay::require_disk() const {
-  if (memory_only_)
+  if (reach_ != Reach::disk)
     throw NotInMemory();
 }
 
 void Overlay::require_short(std::uint64_t bytes) const {
-  if (bytes > kShortBytes)
-    require_disk();
+  if (bytes > kShortBytes && reach_ == Reach::short_values_in_memory)
+    throw NotInMemory();
 }
 
 std::optional<Overlay::Slot> Overlay::look(std::uint64_t hash, std::string_view key,
                                            bool want_payload) const {
+  if (view_ != nullptr)
+    return look_into(*view_, hash, key, want_payload);
   for (const auto* generation : {now_.get(), before_.get()}) {
     if (generation == nullptr)
       break;
     const auto* entry = generation->find(hash, key);
     if (entry == nullptr && generation->erased_all)
       return Slot{};
-    if (entry != nullptr && (!entry->slot.present || entry->slot.has_payload || !want_payload))
+    if (entry != nullptr && tells(entry->slot, want_payload))
       return Slot{.present = entry->slot.present,
                   .has_payload = entry->slot.has_payload,
                   .record = entry->slot.record};
@@ -70,13 +88,24 @@ std::optional<Overlay::Slot> Overlay::look(std::uint64_t hash, std::string_view 
   return std::nullopt;
 }
 
-bool Overlay::read_row(std::string_view row) {
-  if (!memory_only_)
-    return database_.get(row, value_);
-  const auto found = database_.get_in_memory(row, value_);
+std::optional<std::string_view> Overlay::read_row(std::string_view row) {
+  if (const auto fetched = prefetched_.find(row))
+    return fetched->found ? std::optional(fetched->value) : std::nullopt;
+  const auto found = reach_ == Reach::disk
+                         ? database_.get(row, value_, view_ != nullptr ? view_->snapshot() : nullptr)
+                         : database_.get_in_memory(row, value_);
   if (!found)
     throw NotInMemory();
-  return *found;
+  return *found ? std::optional(value_.ToStringView()) : std::nullopt;
+}
+
+void Overlay::remember(std::uint64_t hash, std::string_view key, const Meta* meta, std::string_view payload) {
+  if (view_ != nullptr)
+    view_->offer_to_cache(hash, key, meta, payload);
+  else if (meta != nullptr)
+    cache_.put(hash, key, *meta, payload);
+  else
+    cache_.put_absent(hash, key);
 }
 
 Overlay::Slot Overlay::load(const Keyspace& keyspace, std::uint64_t hash, std::string_view key,
@@ -88,15 +117,15 @@ Overlay::Slot Overlay::load(const Keyspace& keyspace, std::uint64_t hash, std::s
     return std::move(*known);
   }
   Slot slot;
-  slot.present = read_row(data_format::key_row(hash ^ keyspace_salt(keyspace.id), key, keyspace.id));
+  ++keys_read_;
+  const auto value = read_row(data_format::key_row(hash ^ keyspace_salt(keyspace.id), key, keyspace.id));
+  slot.present = value.has_value();
   std::string_view payload;
-  if (slot.present && !data_format::decode_record(value_.ToStringView(), slot.record.meta, payload))
+  if (value && !data_format::decode_record(*value, slot.record.meta, payload))
     throw_corruption("the record of a key cannot be decoded");
   require_short(payload.size());
-  if (to_cache && slot.present)
-    cache_.put(hash, key, slot.record.meta, payload);
-  else if (to_cache)
-    cache_.put_absent(hash, key);
+  if (to_cache)
+    remember(hash, key, slot.present ? &slot.record.meta : nullptr, payload);
   slot.has_payload = slot.present && want_payload;
   if (slot.has_payload)
     slot.record.payload = Bytes::copy_of(payload);
@@ -114,8 +143,9 @@ void Overlay::walk(std::uint8_t database, std::uint64_t from_hash,
   if (keyspace.keys == 0)
     return;
   require_disk();
-  Generation* const generations[] = {now_.get(), before_.get()};
-  KeyCursor keys(database_, std::span(generations).first(before_ ? 2 : 1), keyspace.id, from_hash);
+  const auto own = view_ != nullptr ? DataView::Buffers() : view_buffers(true);
+  KeyCursor keys(database_, view_ != nullptr ? view_->snapshot() : nullptr,
+                 view_ != nullptr ? view_->buffers() : own, keyspace.id, from_hash);
   while (keys.next() && visit(keys.hash(), keys.key(), keys.meta())) {
   }
 }
@@ -129,6 +159,8 @@ Overlay::Entry& Overlay::entry_of(const Keyspace& keyspace, std::string_view key
     entry = &now_->add(hash, key, keyspace.id);
     now_->bytes += kRowOverheadBytes + key.size() + slot.record.payload.size();
     entry->slot = std::move(slot);
+  } else {
+    now_->preserve(*entry);
   }
   auto& s = entry->slot;
   require_short(s.record.meta.payload_bytes);
@@ -255,6 +287,10 @@ void Overlay::erase_all() {
   require_disk();
   KIWI_ASSERT(saved_slots_.empty() && state_.databases[0].id == 0, "data format 1 has one command per entry");
   indexes_.clear();
+  leave_to_views(now_);
+  leave_to_views(before_);
+  ++generations_;
+  prefetched_.clear();
   now_ = std::make_shared<Generation>();
   now_->erased_all = true;
   before_.reset();
@@ -270,23 +306,28 @@ Bytes Overlay::read_page(const PageId& id) {
   ++traffic_.read;
   const auto row = data_format::page_row(id);
   const auto hash = page_hash(row.view());
-  if (auto known = look(hash, row.view(), true); known && known->present) {
+  auto known = look(hash, row.view(), true);
+  if (known && known->present) {
     require_short(known->record.payload.size());
     return std::move(known->record.payload);
-  } else if (known || !read_row(row.view())) {
-    throw_corruption("a page of a collection is missing");
   }
-  require_short(value_.size());
-  cache_.put(hash, row.view(), {}, value_.ToStringView());
-  return Bytes::copy_of(value_.ToStringView());
+  const auto page = known ? std::nullopt : read_row(row.view());
+  if (!page)
+    throw_corruption("a page of a collection is missing");
+  require_short(page->size());
+  const Meta none;
+  remember(hash, row.view(), &none, *page);
+  return Bytes::copy_of(*page);
 }
 
 Overlay::Entry& Overlay::entry_of(const PageId& id, bool is_new) {
   ++traffic_.written;
   const auto row = data_format::page_row(id);
   const auto hash = page_hash(row.view());
-  if (auto* entry = now_->find(hash, row.view()))
+  if (auto* entry = now_->find(hash, row.view())) {
+    now_->preserve(*entry);
     return *entry;
+  }
   auto& entry = now_->add(hash, row.view(), kOfPages);
   entry.slot.in_database = entry.slot.present = !is_new;
   now_->bytes += kRowOverheadBytes;
@@ -362,6 +403,7 @@ void Overlay::load_first_deadline() {
 
 void Overlay::release() {
   for (auto& [keyspace, index] : indexes_) index.release();
+  prefetched_.clear();
 }
 
 std::shared_ptr<const Generation> Overlay::end_generation(std::shared_ptr<const KeyTable> keys_of_old,
@@ -376,8 +418,11 @@ std::shared_ptr<const Generation> Overlay::end_generation(std::shared_ptr<const 
   for (auto& [keyspace, index] : indexes_) index.go_on_with(*next);
   if (before_)
     earlier_.take(*before_, std::move(keys_of_old));
-  old_is_valid_ = before_ != nullptr;
-  if (auto old = std::exchange(before_, std::exchange(now_, std::move(next))))
+  ++generations_;
+  prefetched_.clear();
+  auto old = std::exchange(before_, std::exchange(now_, std::move(next)));
+  old_is_valid_ = old != nullptr && !leave_to_views(old);
+  if (old_is_valid_)
     old_.add(std::move(old), most_bytes - std::min(most_bytes, before_->bytes));
   return before_;
 }

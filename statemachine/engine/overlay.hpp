@@ -16,11 +16,13 @@
 #include <utility>
 #include <vector>
 
+#include "statemachine/engine/data_view.hpp"
 #include "statemachine/engine/database.hpp"
 #include "statemachine/engine/expiry_index.hpp"
 #include "statemachine/engine/generation.hpp"
 #include "statemachine/engine/key_memory.hpp"
 #include "statemachine/engine/old_generations.hpp"
+#include "statemachine/engine/prefetched_rows.hpp"
 #include "statemachine/engine/record_cache.hpp"
 
 namespace kiwi {
@@ -47,6 +49,15 @@ class Overlay {
         state_(state),
         wait_written_(std::move(wait_written)),
         earlier_(key_bytes) {}
+  /// A reader's: for queries only, and only while `view` is entered. `state` is a copy of the view's.
+  Overlay(const DataView& view, RecordCache& cache, data_format::SystemState& state)
+      : Overlay(view.database(), cache, state, 0, {}) {
+    view_ = &view;
+  }
+  Overlay(const Overlay&) = delete;
+  Overlay& operator=(const Overlay&) = delete;
+  /// Waits for the readers of its views, which are closed then.
+  ~Overlay();
 
   const data_format::SystemState& state() const { return state_; }
 
@@ -63,6 +74,16 @@ class Overlay {
   /// Keys with these hashes are about to be asked for: has the CPU fetch what is known of them here, all at
   /// the same time, where find() would wait for one after the other.
   void foresee(std::span<const std::uint64_t> hashes) const;
+  /// find() would not ask the database.
+  bool knows(std::uint8_t database, std::string_view key, bool want_payload) const;
+  struct Key {
+    std::uint8_t database = 0;
+    std::string_view key;
+  };
+  /// These are about to be asked for: looks up those that it does not know, in one batch. Until release().
+  void prefetch(std::span<const Key> keys, bool want_payload);
+  /// Lookups of keys that needed the database, since the start.
+  std::uint64_t keys_read() const { return keys_read_; }
 
   /// Replaces whatever the key held; the pages of another version go. Sets written_ms. A deadline that has
   /// passed already removes the key.
@@ -112,13 +133,33 @@ class Overlay {
   void roll_back(const Savepoint& savepoint);
   void begin_transaction();
 
-  /// While it is on, whatever would read the disk, wait, or touch a long value throws NotInMemory. That may
-  /// happen in the middle of a change, so it needs a savepoint.
-  void set_memory_only(bool on) { memory_only_ = on; }
+  enum class Reach { disk, memory, short_values_in_memory };
+  /// While it lives, whatever would wait or go beyond `reach` throws NotInMemory. That may happen in the
+  /// middle of a change, so it needs a savepoint.
+  class Limit {
+   public:
+    Limit(Overlay& overlay, Reach reach) : overlay_(overlay) { overlay_.reach_ = reach; }
+    Limit(const Limit&) = delete;
+    Limit& operator=(const Limit&) = delete;
+    ~Limit() { overlay_.reach_ = Reach::disk; }
+
+   private:
+    Overlay& overlay_;
+  };
+
+  // --- Views
+  /// Each makes a write to the current generation a little dearer.
+  static constexpr std::size_t kMostViews = 64;
+  /// Between two entries. Null: too many are open, or one keeps a generation that would be gone otherwise. So
+  /// all views together keep at most two such generations.
+  std::unique_ptr<const DataView> open_view(bool previous_is_written);
+  /// What the readers of views have read from the database goes to the cache, unless it may be outdated.
+  void cache_fetched_rows();
 
   // --- Generations
-  /// About what the changes take in memory that no generation before holds.
-  std::uint64_t bytes() const { return now_->bytes; }
+  /// About what the changes take in memory that no generation before holds, with what views keep of the
+  /// values that they replaced.
+  std::uint64_t bytes() const { return now_->bytes + now_->preserved_bytes(); }
   std::uint64_t dropped_bytes() const { return now_->dropped_bytes; }
   /// Ends this generation. Requires that the one before is in the database: nobody needs that any more.
   /// `keys_of_old`: its keys, which stay; may be null. `most_bytes`: for all generations that have ended;
@@ -148,8 +189,13 @@ class Overlay {
 
   /// What is known without the database. Nothing: it must be asked.
   std::optional<Slot> look(std::uint64_t hash, std::string_view key, bool want_payload) const;
-  /// Into value_. False: no such row.
-  bool read_row(std::string_view row);
+  /// Nothing: no such row. Valid until the next call.
+  std::optional<std::string_view> read_row(std::string_view row);
+  /// For the cache. Without `meta`: there is no row.
+  void remember(std::uint64_t hash, std::string_view key, const Meta* meta, std::string_view payload);
+  DataView::Buffers view_buffers(bool with_previous) const;
+  /// For a generation that this overlay is done with. False: no view needs it.
+  bool leave_to_views(const std::shared_ptr<Generation>& generation);
   Slot load(const data_format::Keyspace& keyspace, std::uint64_t hash, std::string_view key,
             bool want_payload, bool to_cache);
   void require_short(std::uint64_t bytes) const;
@@ -180,8 +226,15 @@ class Overlay {
   bool old_is_valid_ = false;           // all that changed since the newest of them is in now_ and before_
   KeyMemory earlier_;                   // of the generations before that one
   std::map<KeyspaceId, ExpiryIndex> indexes_;  // of every keyspace in which a key expires
-  bool memory_only_ = false;
+  Reach reach_ = Reach::disk;
   PageTraffic traffic_;
+  std::uint64_t keys_read_ = 0;
+  PrefetchedRows prefetched_;  // all that has changed since is in now_
+
+  const DataView* view_ = nullptr;    // not null: this is a reader's, and its own generation stays empty
+  std::shared_ptr<OpenViews> views_;  // null: none was opened
+  std::uint64_t generations_ = 0;     // the number of now_
+  std::vector<std::weak_ptr<Generation>> left_to_views_;
 
   // Savepoints are numbered upwards.
   std::uint64_t savepoints_ = 0;

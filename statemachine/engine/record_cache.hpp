@@ -17,6 +17,8 @@ namespace kiwi {
 
 class RecordCache {
  public:
+  static constexpr std::size_t kMaxItemBytes = 4096;  // of a key and its payload
+
   struct Line {
     std::string_view key;        // in the memory that `record.payload` keeps
     data_format::Record record;  // with a payload of its own
@@ -73,7 +75,6 @@ class RecordCache {
     static constexpr std::size_t kWays = 8;  // lines in which a key may lie
     static constexpr std::uint64_t kLineBytes = sizeof(Line) + sizeof(std::uint64_t);
     static constexpr std::size_t kFirstLines = 64;
-    static constexpr std::size_t kMaxItemBytes = 4096;  // of a key and its payload
 
     static std::uint64_t content_bytes(const Line& line);
     /// For a key that is not here: a free line, perhaps after another key had to go.

@@ -24,7 +24,7 @@ StorageError state_machine_error(StorageVerb verb, const rocksdb::Status& status
   throw StorageFailure(state_machine_error(StorageVerb::read, StorageKind::corruption, std::move(what)));
 }
 
-/// No failure: what must not wait for the disk would have to (Overlay::set_memory_only).
+/// No failure: what must not wait for the disk would have to (Overlay::Limit).
 struct NotInMemory : std::exception {
   const char* what() const noexcept override { return "not in memory"; }
 };

@@ -124,7 +124,8 @@ MachineTraits RedisMachine::traits() const {
           .has_sessions = true,
           .users = impl_->users_copy,
           .persists_state = true,
-          .writes_install_intent = true};
+          .writes_install_intent = true,
+          .defers_queries = true};
 }
 
 AppliedState RedisMachine::applied_state() const {
@@ -215,6 +216,9 @@ Result<ApplyResult> RedisMachine::apply(const std::vector<Entry>& entries) {
     for (std::size_t next = 0; next < entries.size();) {
       const auto requests = decode_some(std::span(entries).subspan(next), Impl::kForeseen);
       impl_->foresee(requests);
+      if (impl_->applies_miss_cache)
+        impl_->overlay->prefetch(keys_named_by(requests), false);
+      const auto keys_read = impl_->overlay->keys_read();
       for (const auto& request : requests) {
         const auto& entry = entries[next++];
         result.replies.push_back(limits.take(impl_->apply_entry(entry, request), request));
@@ -227,6 +231,7 @@ Result<ApplyResult> RedisMachine::apply(const std::vector<Entry>& entries) {
           impl_->begin_write_back_if_due();
         }
       }
+      impl_->applies_miss_cache = impl_->overlay->keys_read() > keys_read + 1;
     }
     impl_->users_copy->update(impl_->users, impl_->state.applied.index);
     if (entries.size() > 1)
@@ -242,18 +247,20 @@ Result<ApplyResult> RedisMachine::apply(const std::vector<Entry>& entries) {
 Result<StateAnswer> RedisMachine::query(const StateQuery& query) {
   const std::lock_guard lock(impl_->mutex);
   return guarded(*impl_->database, impl_->failed,
-                 [&] { return impl_->answer(query, decode_request(query.payload)); });
+                 [&] { return impl_->answer(query, decode_request(query.payload), nullptr); });
 }
 
 Result<void> RedisMachine::query_each(const std::vector<StateQuery>& queries,
                                       const std::function<bool(StateAnswer)>& take) {
   const std::lock_guard lock(impl_->mutex);
   return guarded(*impl_->database, impl_->failed, [&] {
+    impl_->overlay->cache_fetched_rows();
+    Impl::Attempts attempts;
     for (std::size_t next = 0; next < queries.size();) {
       const auto requests = decode_some(std::span(queries).subspan(next), Impl::kForeseen);
       impl_->foresee(requests);
       for (const auto& request : requests) {
-        if (!take(impl_->answer(queries[next++], request)))
+        if (!take(impl_->answer_or_defer(queries[next++], request, attempts)))
           return;
         impl_->destroy_some_old(request);
       }
@@ -319,6 +326,8 @@ std::pair<std::uint64_t, std::uint64_t> RedisMachine::pages_read_and_written() c
 StateStats RedisMachine::stats() const {
   const std::lock_guard lock(impl_->mutex);
   auto stats = impl_->totals;
+  stats.keyspace_hits = impl_->lookups.hits + impl_->reader_lookups->hits;
+  stats.keyspace_misses = impl_->lookups.misses + impl_->reader_lookups->misses;
   stats.keys = impl_->state.keys;
   stats.keys_with_expiry = impl_->state.keys_with_expiry;
   stats.disk_bytes = impl_->database->disk_bytes();

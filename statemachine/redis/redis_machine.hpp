@@ -3,7 +3,7 @@
 // The replicated Redis machine: Redis' data types on RocksDB. The bytes are drawn in data_format.hpp.
 //
 // Owner: the state machine actor. All calls on one thread, one after the other; what work_aside() gives, the
-// snapshot builder, and the two calls named at_once may be used on others.
+// snapshot builder, views, and the two calls named at_once may be used on others.
 // After an error of apply(), query() or flush() the machine is finished: every later call gives that error,
 // and the node stops. What a crash leaves is the state after some whole entry, from where the log is applied
 // again.
@@ -60,6 +60,9 @@ struct RedisMachineOptions {
   std::function<void(Index applied)> before_durable;
   /// While it is true, the commands that scripts call are handed back for MONITOR. Null: never.
   std::shared_ptr<const std::atomic<bool>> monitored = {};
+  /// Of the budget (transaction/budget.hpp): after so many in one query_each(), some milliseconds, the
+  /// remaining queries are deferred even if they need only memory.
+  std::uint64_t query_steps = 128u << 10;
 };
 
 /// Expired keys whose bytes are removed while one entry is applied. A constant of the format (rule 7): the

@@ -19,14 +19,6 @@
 namespace kiwi {
 namespace {
 
-/// Spreads numbers that differ little over all 64 bits (the finalizer of SplitMix64).
-std::uint64_t mix(std::uint64_t x) {
-  x += 0x9e3779b97f4a7c15ull;
-  x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9ull;
-  x = (x ^ (x >> 27)) * 0x94d049bb133111ebull;
-  return x ^ (x >> 31);
-}
-
 /// Going on would let this replica diverge from those that know the command.
 [[noreturn]] void unknown_in_log(const Entry& entry, const RedisCommand& command) {
   constexpr std::size_t kQuotedBytes = 32;
@@ -37,25 +29,6 @@ std::uint64_t mix(std::uint64_t x) {
                         "log entry " + to_string(entry.id) + " holds the command '" + name +
                             "', which this version does not know; upgrade this node",
                         StorageOutcome::not_written});
-}
-
-Reply run_queued(Transaction& tx, const RedisCommand& exec) {
-  std::vector<Reply> replies;
-  for (const auto& encoded : std::span(exec.args).subspan(3)) {
-    const auto request = decode_request(encoded);
-    if (!request)
-      fail("ERR a queued command cannot be decoded: " + request.error().what);
-    tx.select(request->database);
-    tx.access()->begin_queued(request->caller);
-    const auto left = tx.budget().bytes_left();
-    replies.push_back(execute(tx, request->command));
-    tx.script_calls()->end_request(replies.back());
-    // A command with one value for a reply does not charge for it.
-    const auto charged = left - std::min(left, tx.budget().bytes_left());
-    const auto weight = kReplyValueBytes + weight_bytes(replies.back());
-    tx.budget().hold(weight - std::min(weight, charged));
-  }
-  return Reply::array(std::move(replies));
 }
 
 std::shared_ptr<ScriptCalls> finished(ScriptCalls calls, const Reply& reply) {
@@ -118,7 +91,7 @@ Reply RedisMachine::Impl::apply_command(const Entry& entry, const ClientRequest&
   ScriptCalls calls{is_monitored()};
   const auto seed = entry.id.index.value + (KIWI_MUTANT(random_by_node) ? totals.queries : 0);
   Transaction tx(*overlay, inline_budget ? *inline_budget : whole,
-                 {.seed = mix(seed),
+                 {.seed = mix_seed(seed),
                   .feature_level = membership.feature_level,
                   .database = request.database,
                   .effects = &effects,
@@ -142,9 +115,8 @@ Reply RedisMachine::Impl::run(Transaction& tx, const RedisCommand& command, Inde
   if (!tx.access()->authenticated())
     return Reply::error(std::string(kNoAuthError));
   const auto& args = command.args;
-  auto kind = tx.feature_level() < kFeatureLevel3 ? ConnectionRequest::none : connection_request_of(command);
-  if (tx.is_query() && (kind != ConnectionRequest::exec || !args[1].empty()))
-    kind = ConnectionRequest::none;
+  const auto kind =
+      tx.feature_level() < kFeatureLevel3 ? ConnectionRequest::none : connection_request_of(command);
   try {
     switch (kind) {
       case ConnectionRequest::none:
@@ -171,38 +143,6 @@ Reply RedisMachine::Impl::run(Transaction& tx, const RedisCommand& command, Inde
       throw;
     return over_budget_error(over);
   }
-}
-
-StateAnswer RedisMachine::Impl::answer(const StateQuery& query, const Decoded<ClientRequest>& request) {
-  ++totals.queries;
-  demand.query();
-  StateAnswer answered;
-  answered.token = query.token;
-  if (!request) {
-    answered.reply = Reply::error("ERR the query cannot be decoded: " + request.error().what);
-    return answered;
-  }
-  Budget whole;
-  Access access(*users, request->caller);
-  ScriptCalls calls{is_monitored()};
-  Transaction tx(*overlay, inline_budget ? *inline_budget : whole,
-                 {.now_ms = query.now_ms,
-                  .seed = mix(mix(mix(state.applied.index.value) ^ query.now_ms) ^ query.token),
-                  .feature_level = membership.feature_level,
-                  .database = request->database,
-                  .is_query = true,
-                  .access = &access,
-                  .script_calls = &calls});
-  answered.reply = run(tx, request->command, Index());
-  if (!calls.empty())
-    answered.script_calls = finished(std::move(calls), answered.reply);
-  conclude(access, answered.reply);
-  totals.keyspace_hits += tx.hits();
-  totals.keyspace_misses += tx.misses();
-  if (KIWI_MUTANT(always_wrong) && totals.queries % 50 == 0 && answered.reply.type == Reply::Type::bulk)
-    answered.reply = Reply::bulk(std::string("canary"));
-  answered.needs_tick_ms = tx.needs_tick_ms();
-  return answered;
 }
 
 }  // namespace kiwi

@@ -6,6 +6,7 @@
 #include <mutex>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "messages/client.hpp"
@@ -16,6 +17,7 @@
 #include "statemachine/engine/read_demand.hpp"
 #include "statemachine/engine/write_back.hpp"
 #include "statemachine/redis/digest.hpp"
+#include "statemachine/redis/queries.hpp"
 #include "statemachine/redis/redis_machine.hpp"
 #include "statemachine/redis/users_copy.hpp"
 #include "statemachine/redis/watches.hpp"
@@ -44,7 +46,23 @@ struct RedisMachine::Impl {
   Reply apply_command(const Entry& entry, const ClientRequest& request);
   /// False: the entry is not to be executed.
   bool admit(const Entry& entry, const SessionHeader& header);
-  StateAnswer answer(const StateQuery& query, const Decoded<ClientRequest>& request);
+  /// `attempt`: see answer_query().
+  StateAnswer answer(const StateQuery& query, const Decoded<ClientRequest>& request, Budget* attempt);
+  /// Of one batch of queries so far.
+  struct Attempts {
+    std::uint64_t steps = 0;
+    bool missed = false;  // then the next are looked at first: an exception costs microseconds
+  };
+  /// Itself if that takes only memory and little work, or if no view can be had.
+  StateAnswer answer_or_defer(const StateQuery& query, const Decoded<ClientRequest>& request,
+                              Attempts& attempts);
+  /// Within attempt_inline(): defers only for a key that is not cached.
+  StateAnswer answer_inline(const StateQuery& query, const Decoded<ClientRequest>& request,
+                            Attempts& attempts);
+  bool misses_cache(const ClientRequest& request) const;
+  /// Nothing and null: see Overlay::open_view().
+  std::optional<StateAnswer> defer(const StateQuery& query, bool is_long);
+  std::shared_ptr<const StateView> current_view();
   /// Turns a budget that runs out into the reply, unless it is the small one of an inline batch.
   Reply run(Transaction& tx, const RedisCommand& command, Index index);
   /// Adds to the reply what the connection must know of `access`, and keeps the users that it has changed.
@@ -99,6 +117,12 @@ struct RedisMachine::Impl {
   std::optional<Budget> inline_budget;  // within attempt_inline()
   StateStats totals;                    // the counters in it only
   ReadDemand demand;
+  KeyLookups lookups;
+  const std::shared_ptr<SharedKeyLookups> reader_lookups = std::make_shared<SharedKeyLookups>();
+  std::uint64_t query_steps = 0;  // see RedisMachineOptions
+  std::weak_ptr<const StateView> last_view;
+  std::pair<Index, std::uint64_t> last_view_at;  // applied index and write_backs
+  bool applies_miss_cache = false;               // the last few entries did, so the next are prefetched for
   std::shared_ptr<const std::atomic<bool>> monitored;  // see RedisMachineOptions
   std::optional<StorageError> failed;
   bool closing = false;                   // the destructor waits for write_back_for_others

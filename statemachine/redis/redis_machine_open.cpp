@@ -114,6 +114,7 @@ Result<std::unique_ptr<RedisMachine>> RedisMachine::open(const RedisMachineOptio
       std::make_unique<Impl>(std::move(*database), options.record_cache_bytes, options.key_memory_bytes,
                              unwritten_bytes(options), least_table_bytes(options));
   impl->monitored = options.monitored;
+  impl->query_steps = options.query_steps;
   try {
     impl->users_copy = std::make_shared<UsersCopy>(*impl->database->slot()->env, impl->directory());
     impl->load(initial);

@@ -49,11 +49,12 @@ bool RedisMachine::Impl::attempt_inline(Work work) {
   const auto savepoint = overlay->savepoint();
   const auto totals_before = totals;
   const auto demand_before = demand;
+  const auto lookups_before = lookups;
   const auto sessions_before = sessions;
   inline_budget.emplace(kInlineSteps, kInlineBytes);
-  overlay->set_memory_only(true);
   bool done = false;
   try {
+    const Overlay::Limit limit(*overlay, Overlay::Reach::short_values_in_memory);
     work();
     done = true;
   } catch (const NotInMemory&) {
@@ -61,7 +62,6 @@ bool RedisMachine::Impl::attempt_inline(Work work) {
   } catch (const OverBudget&) {
     KIWI_MARK("apply.inline_missed");
   }
-  overlay->set_memory_only(false);
   inline_budget.reset();
   if (done) {
     overlay->release(savepoint);
@@ -70,6 +70,7 @@ bool RedisMachine::Impl::attempt_inline(Work work) {
   overlay->roll_back(savepoint);
   totals = totals_before;
   demand = demand_before;
+  lookups = lookups_before;
   sessions = sessions_before;
   effects = {};
   return false;
@@ -145,11 +146,13 @@ std::optional<AnsweredAtOnce> RedisMachine::query_at_once(const std::vector<Stat
     AnsweredAtOnce at_once;
     at_once.applied = impl.state.applied.index;
     at_once.answers.reserve(queries.size());
+    impl.overlay->cache_fetched_rows();
+    Impl::Attempts attempts;
     const bool answered = impl.attempt_inline([&] {
       for (std::size_t i = 0; i < queries.size(); ++i) {
         if (i % Impl::kForeseen == 0)
           impl.foresee(std::span(requests).subspan(i));
-        at_once.answers.push_back(impl.answer(queries[i], requests[i]));
+        at_once.answers.push_back(impl.answer_inline(queries[i], requests[i], attempts));
       }
     });
     if (!answered)

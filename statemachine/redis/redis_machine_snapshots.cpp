@@ -47,6 +47,7 @@ void RedisMachine::Impl::install(const SnapshotMeta& meta) {
     write_back->cancel();
   write_back.reset();
   digests.reset();
+  last_view.reset();
   overlay.reset();
   cache.clear();
   database->close();

@@ -66,6 +66,7 @@ TESTS = [
     Test("prometheus_scrape", 400, in_quick=False, lane="waits", full_only=True),
     Test("console", 600, in_quick=False, full_only=True),
     Test("pipeline_order", 120, in_quick=False),
+    Test("long_reads", 400, in_quick=False),
     Test("counters", 180, in_quick=False),
     Test("failover_time", 120),
     Test("kill9_chaos", 300, in_quick=False),

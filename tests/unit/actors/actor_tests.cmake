@@ -25,6 +25,7 @@ kiwi_test(actor_test
     state_machine/prompt_machine_actor_test.cpp
     state_machine/state_machine_actor_test.cpp
     raft_core/raft_answers_test.cpp
+    raft_core/raft_readers_test.cpp
     raft_core/raft_reads_test.cpp
     raft_core/raft_leadership_test.cpp
     raft_core/raft_lost_leader_test.cpp

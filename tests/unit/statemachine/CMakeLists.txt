@@ -33,3 +33,6 @@ kiwi_test(statemachine_test
 kiwi_test(simple_machine_test
   SOURCES simple/serialization_test.cpp simple/simple_machine_test.cpp
   LINK kiwi::statemachine kiwi::storage_testing)
+kiwi_test(views_test
+  SOURCES machine_fixture.cpp random_history.cpp redis/views_test.cpp
+  LINK kiwi::statemachine)

@@ -44,6 +44,10 @@ RaftWorld::RaftWorld(RaftSetup setup) {
   start.storage = storage.as<StorageActor>();
   if (setup.with_builder)
     start.snapshots = builder.as<SnapshotBuilderActor>();
+  for (std::size_t i = 0; i < setup.real_readers; ++i)
+    start.readers.push_back(spawn_reader(world.system(), SpawnMode::scheduled));
+  for (std::size_t i = 0; i < setup.held_readers; ++i)
+    start.readers.push_back(held_readers.emplace_back(&world.stub())->as<ReaderActor>());
   raft = world.watch(spawn_raft(world.system(), std::move(start)));
   run();
 }
@@ -86,8 +90,12 @@ StateAnswers RaftWorld::answers_to(const CallStamp& stamp, const std::vector<Sta
   StateAnswers all;
   all.stamp = stamp;
   all.applied = applied.index;
-  for (const auto& query : queries)
-    all.answers.push_back({query.token, needs_tick(query), saw(query.payload.str(), applied.index.value)});
+  for (const auto& query : queries) {
+    if (auto deferred = defer && query.may_defer ? defer(query) : nullptr)
+      all.answers.push_back({.token = query.token, .reply = {}, .deferred = std::move(deferred)});
+    else
+      all.answers.push_back({query.token, needs_tick(query), saw(query.payload.str(), applied.index.value)});
+  }
   return all;
 }
 

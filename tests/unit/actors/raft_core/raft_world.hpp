@@ -29,6 +29,8 @@ struct RaftSetup {
   std::vector<Entry> log;                       // what `restored` speaks of
   bool with_builder = false;                    // RaftWorld::builder stands for the snapshot builder
   std::shared_ptr<spdlog::logger> logger = {};  // null: silent
+  std::size_t real_readers = 0;
+  std::size_t held_readers = 0;  // stubs
 };
 
 inline constexpr std::uint64_t kTickMs = 50;
@@ -49,6 +51,7 @@ class RaftWorld {
   ActorWorld world;
   Stub& storage = world.stub();
   Stub& builder = world.stub();
+  std::vector<Stub*> held_readers;
   ReplicaActor raft;
 
   // --- Storage. Held calls wait in `storage.calls()`.
@@ -62,6 +65,8 @@ class RaftWorld {
   std::function<std::uint64_t(const StateQuery&)> needs_tick = [](const StateQuery&) {
     return std::uint64_t{0};
   };
+  /// For a query that may be deferred. Null: it is answered.
+  std::function<std::shared_ptr<DeferredQuery>(const StateQuery&)> defer;
   /// What the machine was asked in order: "apply 2 a", "apply 3", "query b".
   std::vector<std::string> machine_calls;
   std::vector<Entry> log;  // durable

@@ -1,0 +1,51 @@
+#include "actors/raft_core/reader_pool.hpp"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+namespace kiwi {
+
+ReaderPool::ReaderPool(std::size_t readers) : readers_(readers), idle_(readers) {
+  std::iota(idle_.rbegin(), idle_.rend(), std::size_t{0});
+}
+
+void ReaderPool::add(std::shared_ptr<DeferredQuery> query, std::uint64_t now_tick) {
+  if (!reply_bytes_)
+    reply_bytes_ = std::make_shared<std::atomic<std::uint64_t>>(0);
+  if (!query->reply_bytes)
+    query->reply_bytes = reply_bytes_;
+  auto& queue = query->is_long ? long_ : short_;
+  queue.push_back({std::move(query), now_tick});
+}
+
+std::optional<ReaderPool::Job> ReaderPool::next_job() {
+  const bool is_long = !long_.empty() && on_long_reads_.size() < kMostLongReads;
+  auto& queue = is_long ? long_ : short_;
+  if (idle_.empty() || queue.empty())
+    return std::nullopt;
+  // An equal share for each reader, so that as many reads of the disk are in flight.
+  const auto sharing = std::max(idle_.size(), readers_ / 2);
+  const auto most = is_long ? 1 : std::clamp(queue.size() / sharing, kFewestInBatch, kMostInBatch);
+  Job job{idle_.back(), {}};
+  idle_.pop_back();
+  if (is_long)
+    on_long_reads_.push_back(job.reader);
+  const auto* view = queue.front().query->view.get();
+  for (; !queue.empty() && job.queries.size() < most && queue.front().query->view.get() == view;
+       queue.pop_front())
+    job.queries.push_back(std::move(queue.front().query));
+  return job;
+}
+
+void ReaderPool::finished(std::size_t reader) {
+  std::erase(on_long_reads_, reader);
+  idle_.push_back(reader);
+}
+
+void ReaderPool::drop_added_before(std::uint64_t tick) {
+  for (auto* queue : {&short_, &long_})
+    while (!queue->empty() && queue->front().since_tick < tick) queue->pop_front();
+}
+
+}  // namespace kiwi

@@ -1,0 +1,156 @@
+#include "statemachine/redis/queries.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "statemachine/commands/acl/access.hpp"
+#include "statemachine/commands/command_table.hpp"
+#include "statemachine/commands/common/arguments.hpp"
+#include "statemachine/commands/connection_requests.hpp"
+#include "statemachine/commands/dispatch.hpp"
+#include "statemachine/engine/storage_failure.hpp"
+#include "statemachine/transaction/script_calls.hpp"
+
+namespace kiwi {
+namespace {
+
+Reply run_query(Transaction& tx, const RedisCommand& command) {
+  if (!tx.access()->authenticated())
+    return Reply::error(std::string(kNoAuthError));
+  const bool is_exec_without_watch = tx.feature_level() >= kFeatureLevel3 &&
+                                     connection_request_of(command) == ConnectionRequest::exec &&
+                                     command.args[1].empty();
+  return is_exec_without_watch ? tx.run(run_queued, command) : execute(tx, command);
+}
+
+}  // namespace
+
+Reply run_queued(Transaction& tx, const RedisCommand& exec) {
+  std::vector<Reply> replies;
+  for (const auto& encoded : std::span(exec.args).subspan(3)) {
+    const auto request = decode_request(encoded);
+    if (!request)
+      fail("ERR a queued command cannot be decoded: " + request.error().what);
+    tx.select(request->database);
+    tx.access()->begin_queued(request->caller);
+    const auto left = tx.budget().bytes_left();
+    replies.push_back(execute(tx, request->command));
+    tx.script_calls()->end_request(replies.back());
+    // A command with one value for a reply does not charge for it.
+    const auto charged = left - std::min(left, tx.budget().bytes_left());
+    const auto weight = kReplyValueBytes + weight_bytes(replies.back());
+    tx.budget().hold(weight - std::min(weight, charged));
+  }
+  return Reply::array(std::move(replies));
+}
+
+StateAnswer answer_query(Overlay& rows, const QueryTerms& terms, const StateQuery& query,
+                         const Decoded<ClientRequest>& request, Budget* attempt, KeyLookups& lookups) {
+  StateAnswer answer;
+  answer.token = query.token;
+  if (!request) {
+    answer.reply = Reply::error("ERR the query cannot be decoded: " + request.error().what);
+    return answer;
+  }
+  Budget whole;
+  Access access(terms.users, request->caller);
+  ScriptCalls calls{terms.monitored};
+  const auto applied = rows.state().applied.index;
+  Transaction tx(rows, attempt != nullptr ? *attempt : whole,
+                 {.now_ms = query.now_ms,
+                  .seed = mix_seed(mix_seed(mix_seed(applied.value) ^ query.now_ms) ^ query.token),
+                  .feature_level = terms.feature_level,
+                  .database = request->database,
+                  .is_query = true,
+                  .access = &access,
+                  .script_calls = &calls});
+  try {
+    answer.reply = run_query(tx, request->command);
+  } catch (const OverBudget& over) {
+    if (attempt != nullptr)
+      throw;
+    answer.reply = over_budget_error(over);
+  }
+  if (!calls.empty()) {
+    calls.end_request(answer.reply);
+    answer.script_calls = std::make_shared<ScriptCalls>(std::move(calls));
+  }
+  if (const auto& denial = access.denial())
+    answer.reply = with_denial(std::move(answer.reply), *denial);
+  lookups.hits += tx.hits();
+  lookups.misses += tx.misses();
+  answer.needs_tick_ms = tx.needs_tick_ms();
+  return answer;
+}
+
+std::vector<Overlay::Key> keys_named_by(std::span<const Decoded<ClientRequest>> requests) {
+  constexpr std::size_t kMostKeys = 512;
+  std::vector<Overlay::Key> keys;
+  for (const auto& request : requests) {
+    if (!request || request->command.args.size() < 2)
+      continue;
+    const auto& args = request->command.args;
+    const auto* spec = find_handler(args[0].view());
+    if (spec == nullptr || spec->first_key <= 0)
+      continue;
+    const auto count = std::ssize(args);
+    const auto last = std::min<std::ptrdiff_t>(spec->last_key + (spec->last_key < 0 ? count : 0), count - 1);
+    for (auto at = spec->first_key; at <= last && keys.size() < kMostKeys; at += std::max(spec->key_step, 1))
+      keys.push_back({request->database, args[static_cast<std::size_t>(at)].view()});
+  }
+  return keys;
+}
+
+RedisView::RedisView(std::unique_ptr<const DataView> data, std::shared_ptr<const Users> users,
+                     std::uint16_t feature_level, std::shared_ptr<const std::atomic<bool>> monitored,
+                     std::shared_ptr<SharedKeyLookups> lookups)
+    : data_(std::move(data)),
+      users_(std::move(users)),
+      feature_level_(feature_level),
+      monitored_(std::move(monitored)),
+      lookups_(std::move(lookups)) {}
+
+Result<void> RedisView::query_each(const std::vector<StateQuery>& queries, bool are_long,
+                                   const Take& take) const {
+  const auto entered = data_->enter();
+  if (!entered)
+    return {};
+  try {
+    answer_each(queries, are_long, take);
+    return {};
+  } catch (const StorageFailure& failure) {
+    // The machine meets it at the latest when it is stopped, and then records a corruption.
+    data_->database().report_failure(failure.error);
+    return tl::unexpected(failure.error);
+  }
+}
+
+void RedisView::answer_each(const std::vector<StateQuery>& queries, bool are_long, const Take& take) const {
+  // Some milliseconds on data in memory.
+  constexpr std::uint64_t kShortSteps = 64u << 10;
+  constexpr std::uint64_t kShortBytes = 4u << 20;
+  RecordCache no_cache(0);
+  auto state = data_->state();
+  Overlay rows(*data_, no_cache, state);
+  std::vector<Decoded<ClientRequest>> requests;
+  requests.reserve(queries.size());
+  for (const auto& query : queries) requests.push_back(decode_request(query.payload));
+  rows.prefetch(keys_named_by(requests), true);
+  const QueryTerms terms{*users_, feature_level_, monitored_ != nullptr && monitored_->load()};
+  for (std::size_t i = 0; i < queries.size() && !data_->is_closing(); ++i) {
+    Budget attempt(kShortSteps, kShortBytes);
+    KeyLookups lookups;
+    std::optional<StateAnswer> answer;
+    try {
+      answer = answer_query(rows, terms, queries[i], requests[i], are_long ? nullptr : &attempt, lookups);
+    } catch (const OverBudget&) {
+      answer.reset();
+    }
+    lookups_->hits += lookups.hits;
+    lookups_->misses += lookups.misses;
+    if (!take(std::move(answer)))
+      return;
+  }
+}
+
+}  // namespace kiwi
