@@ -13,7 +13,8 @@ void OldGenerations::add(std::shared_ptr<Generation> generation, std::uint64_t m
 
 void OldGenerations::destroy_some(std::size_t at_least,
                                   const std::function<void(const Generation::Entry&)>& last_look) {
-  if (generations_.empty())
+  // It waits here for its last view, which may end on the IO thread and must not destroy it in one go.
+  if (generations_.empty() || generations_.front()->is_viewed())
     return;
   auto& oldest = *generations_.front();
   const auto count = std::min(std::max(kEntriesPerStep, at_least), oldest.size());

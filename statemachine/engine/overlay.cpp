@@ -420,9 +420,9 @@ std::shared_ptr<const Generation> Overlay::end_generation(std::shared_ptr<const 
     earlier_.take(*before_, std::move(keys_of_old));
   ++generations_;
   prefetched_.clear();
-  auto old = std::exchange(before_, std::exchange(now_, std::move(next)));
-  old_is_valid_ = old != nullptr && !leave_to_views(old);
-  if (old_is_valid_)
+  leave_to_views(before_);
+  old_is_valid_ = before_ != nullptr;
+  if (auto old = std::exchange(before_, std::exchange(now_, std::move(next))))
     old_.add(std::move(old), most_bytes - std::min(most_bytes, before_->bytes));
   return before_;
 }

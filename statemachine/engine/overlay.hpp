@@ -194,8 +194,8 @@ class Overlay {
   /// For the cache. Without `meta`: there is no row.
   void remember(std::uint64_t hash, std::string_view key, const Meta* meta, std::string_view payload);
   DataView::Buffers view_buffers(bool with_previous) const;
-  /// For a generation that this overlay is done with. False: no view needs it.
-  bool leave_to_views(const std::shared_ptr<Generation>& generation);
+  /// For a generation that this overlay is done with: open_view() must know if a view still needs it.
+  void leave_to_views(const std::shared_ptr<Generation>& generation);
   Slot load(const data_format::Keyspace& keyspace, std::uint64_t hash, std::string_view key,
             bool want_payload, bool to_cache);
   void require_short(std::uint64_t bytes) const;

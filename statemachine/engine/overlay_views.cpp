@@ -22,17 +22,18 @@ DataView::Buffers Overlay::view_buffers(bool with_previous) const {
 std::unique_ptr<const DataView> Overlay::open_view(bool previous_is_written) {
   if (!views_)
     views_ = std::make_shared<OpenViews>(database_);
-  std::erase_if(left_to_views_, [](const auto& generation) { return generation.expired(); });
+  std::erase_if(left_to_views_, [](const auto& left) {
+    const auto generation = left.lock();
+    return !generation || !generation->is_viewed();
+  });
   if (!left_to_views_.empty() || views_->size() >= kMostViews)
     return nullptr;
   return std::make_unique<DataView>(views_, state_, view_buffers(!previous_is_written), generations_);
 }
 
-bool Overlay::leave_to_views(const std::shared_ptr<Generation>& generation) {
-  if (!generation || !generation->is_viewed())
-    return false;
-  left_to_views_.push_back(generation);
-  return true;
+void Overlay::leave_to_views(const std::shared_ptr<Generation>& generation) {
+  if (generation && generation->is_viewed())
+    left_to_views_.push_back(generation);
 }
 
 void Overlay::cache_fetched_rows() {

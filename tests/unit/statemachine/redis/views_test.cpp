@@ -211,6 +211,28 @@ TEST_F(Views, NoViewIsOpenedWhileOneKeepsAnOldWriteBuffer) {
   EXPECT_TRUE(defer("KEYS *"));
 }
 
+TEST(ViewedGeneration, IsDestroyedInStepsOnceItsViewsHaveEnded) {
+  const auto folder = Folder::in_memory();
+  DatabaseOptions options;
+  options.dir = folder.path("data");
+  options.write_buffer_bytes = options.block_cache_bytes = 1u << 20;
+  const auto database = Database::open(options).value();
+  RecordCache cache(0);
+  data_format::SystemState state;
+  Overlay overlay(*database, cache, state, 0, [] {});
+  for (int i = 0; i < 1000; ++i) overlay.put(0, "key" + std::to_string(i), {});
+  auto view = overlay.open_view(true);
+  const std::weak_ptr<const Generation> viewed = overlay.end_generation(nullptr, 1u << 30);
+  overlay.end_generation(nullptr, 1u << 30);
+  overlay.destroy_some_old(1000, false);
+  EXPECT_EQ(viewed.lock()->size(), 1000u);
+  view.reset();
+  ASSERT_FALSE(viewed.expired());
+  EXPECT_TRUE(overlay.open_view(true));
+  overlay.destroy_some_old(1000, false);
+  EXPECT_TRUE(viewed.expired());
+}
+
 TEST_F(Views, ValuesThatAViewKeepsCountAsWriteBuffer) {
   machine.write({"SET", "a", std::string(100'000, 'x')});
   auto held = defer("KEYS *");
