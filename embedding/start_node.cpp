@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <future>
-#include <thread>
 #include <utility>
 
 #include "actors/lifecycle/replica_network.hpp"
@@ -182,7 +181,7 @@ ReplicaOptions replica_options(const NodeOptions& o) {
   r.place = o.owns_io_thread ? CorePlace::io_thread : CorePlace::scheduler;
   r.prompt_log = o.owns_io_thread;
   // They mostly wait for the disk, which serves several reads at a time.
-  r.readers = std::clamp(4 * std::thread::hardware_concurrency(), 8u, 32u);
+  r.readers = std::clamp(4 * usable_cores(), 8u, 32u);
   r.on_background_thread = [nice = o.background_nice] { lower_own_priority(nice); };
   r.forward = o.follower_mode == FollowerMode::forward;
   r.master_name = o.sentinel_master_name;
@@ -216,9 +215,6 @@ NodeStart node_start(const NodeOptions& o, const NodeHooks& hooks, OpenedReplica
   start.serve_peers = address.raft_port != 0;
   start.serve_redis = o.serve_redis && address.redis_port != 0 && !has_own_machine(o);
   limit_client_buffers(o, start.redis);
-  if (start.serve_redis)
-    start.redis.io_threads =
-        start_io_threads(o.io_threads != 0 ? o.io_threads : default_io_threads(usable_cores()));
   start.redis.environment = make_environment(o, opened.identity, hooks.environment, hooks.instruments);
   start.redis.process = [probe = make_process_probe(), tls] {
     auto figures = probe();
@@ -293,6 +289,13 @@ caf::expected<NodeParts> NodeParts::start(caf::actor_system& system, NodeOptions
   auto plan = node_start(options, hooks, std::move(*opened), *tls);
   if ((plan.serve_peers || plan.serve_redis || options.owns_io_thread) && !system.has_middleman())
     return invalid_option("a node with ports needs actor_system_config::load<caf::io::middleman>()");
+  if (plan.serve_redis) {
+    auto threads =
+        start_io_threads(options.io_threads != 0 ? options.io_threads : default_io_threads(usable_cores()));
+    if (!threads)
+      return caf::make_error(caf::sec::runtime_error, std::move(threads.error()));
+    plan.redis.io_threads = std::move(*threads);
+  }
 
   NodeParts parts{Node(), {}, {}};
   auto& node = parts.node;

@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <atomic>
 #include <condition_variable>
+#include <fstream>
 #include <memory>
 #include <mutex>
 #include <stop_token>
+#include <system_error>
 #include <thread>
 #include <vector>
 
@@ -79,19 +81,30 @@ class IoThreadPool {
 
 }  // namespace
 
-std::uint32_t usable_cores() {
+std::uint32_t usable_cores(const std::string& quota_file) {
   cpu_set_t set;
-  return ::sched_getaffinity(0, sizeof set, &set) == 0 ? static_cast<std::uint32_t>(CPU_COUNT(&set))
-                                                       : std::thread::hardware_concurrency();
+  const auto cores = ::sched_getaffinity(0, sizeof set, &set) == 0
+                         ? static_cast<std::uint32_t>(CPU_COUNT(&set))
+                         : std::thread::hardware_concurrency();
+  std::uint64_t quota_us = 0;  // "max" without a quota
+  std::uint64_t period_us = 0;
+  if (!(std::ifstream(quota_file) >> quota_us >> period_us) || period_us == 0)
+    return cores;
+  return static_cast<std::uint32_t>(std::min<std::uint64_t>(cores, (quota_us + period_us - 1) / period_us));
 }
 
 std::uint32_t default_io_threads(std::uint32_t cores) { return std::clamp(cores / 2, 1u, 4u); }
 
-ParallelFor start_io_threads(std::uint32_t count) {
+tl::expected<ParallelFor, std::string> start_io_threads(std::uint32_t count) {
   if (count <= 1)
-    return {};
-  return [pool = std::make_shared<IoThreadPool>(count - 1)](
-             std::size_t jobs, const std::function<void(std::size_t)>& job) { pool->run(jobs, job); };
+    return ParallelFor();
+  try {
+    return ParallelFor(
+        [pool = std::make_shared<IoThreadPool>(count - 1)](
+            std::size_t jobs, const std::function<void(std::size_t)>& job) { pool->run(jobs, job); });
+  } catch (const std::system_error& error) {
+    return tl::unexpected(std::string("cannot start the IO threads: ") + error.what());
+  }
 }
 
 }  // namespace kiwi
