@@ -5,7 +5,7 @@
 //
 //   raft_actor.cpp    the driver loop and the behaviour
 //   raft_clients.cpp  commands in, answers out: who waits for what
-//   raft_readers.cpp  reads that run beside the state machine
+//   raft_readers.cpp  reads on their way to the state machine and the readers
 //   raft_forwarding.cpp  commands that a node serves whoever leads, and the leader's side of that
 //   raft_levels.cpp   commands that need a feature level which is not active
 //   raft_peers.cpp    who may speak to us
@@ -215,12 +215,6 @@ struct RaftState {
   void release_stale_reads(bool all = false);
   /// Requires an index that the core just gave this leader.
   void wait_for(Index index, Origin origin);
-  enum class QueryKind { linearizable, stale };
-  void run_queries(std::vector<StateQuery> queries, QueryKind kind);
-  void ask_machine(StateQueryBatch batch, QueryKind kind);
-  /// So many more batches of linearizable reads are with the state machine. True: the next round may begin,
-  /// and waits for that.
-  bool note_queries(int more);
   void queries_answered(StateAnswers& m);
   void release_held(std::uint64_t stamp_ms);
   void write_ended(const ClientSlot& slot);
@@ -241,6 +235,12 @@ struct RaftState {
   NodeAddress leader_address() const;
 
   // --- raft_readers.cpp
+  enum class QueryKind { linearizable, stale };
+  void run_queries(std::vector<StateQuery> queries, QueryKind kind);
+  void ask_machine(StateQueryBatch batch, QueryKind kind);
+  /// So many more batches of linearizable reads are with the state machine. True: the next round may begin,
+  /// and waits for that.
+  bool note_queries(int more);
   void watch_readers();
   void allow_deferral(std::vector<StateQuery>& queries) const;
   /// Gives each idle reader some of what waits.
