@@ -30,7 +30,7 @@ std::uint64_t left_of(std::uint64_t limit, std::uint64_t used) { return limit - 
 }  // namespace
 
 ClientSocket::ClientSocket(ClientHost& host, OwnedSocket socket, std::shared_ptr<RedisShared> shared,
-                           Stream stream)
+                           NetStream stream)
     : host_(host),
       socket_(std::move(socket)),
       stream_(std::move(stream)),

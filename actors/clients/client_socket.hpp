@@ -48,7 +48,8 @@ class ClientHost {
 class ClientSocket final : public ClientTransport {
  public:
   /// `host` must live longer, and waits for kReading. `stream` is established.
-  ClientSocket(ClientHost& host, OwnedSocket socket, std::shared_ptr<RedisShared> shared, Stream stream = {});
+  ClientSocket(ClientHost& host, OwnedSocket socket, std::shared_ptr<RedisShared> shared,
+               NetStream stream = {});
 
   static const std::uint32_t kReading;
   static constexpr std::size_t kLeastBytes = 4 << 10;  // of one read
@@ -128,7 +129,7 @@ class ClientSocket final : public ClientTransport {
 
   ClientHost& host_;
   OwnedSocket socket_;
-  Stream stream_;
+  NetStream stream_;
   std::shared_ptr<RedisShared> shared_;
   std::uint32_t waits_for_ = kReading;
   ByteQueue unsent_;  // what the kernel has not taken yet, encoded

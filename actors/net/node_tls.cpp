@@ -82,11 +82,11 @@ NodeTls::Contexts NodeTls::current() const {
   return contexts_;
 }
 
-Stream NodeTls::connect_to_peer() const {
-  return options_.cluster >= TlsCluster::prefer ? current().peers.connect({}) : Stream();
+NetStream NodeTls::connect_to_peer() const {
+  return options_.cluster >= TlsCluster::prefer ? current().peers.connect({}) : NetStream();
 }
 
-Stream NodeTls::connect_to_redis_port(const std::string& host) const {
+NetStream NodeTls::connect_to_redis_port(const std::string& host) const {
   return current().peers.connect(names_a_ca(options_) ? std::string() : host);
 }
 

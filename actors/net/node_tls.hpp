@@ -32,12 +32,12 @@ class NodeTls {
   /// Of the node's certificate, in Unix seconds.
   std::uint64_t expiry_time_s() const { return current().clients.expiry_time_s(); }
 
-  Stream accept_client() const { return current().clients.accept(options_.auth_clients); }
-  Stream accept_peer() const { return current().peers.accept(TlsAuthClients::yes); }
+  NetStream accept_client() const { return current().clients.accept(options_.auth_clients); }
+  NetStream accept_peer() const { return current().peers.accept(TlsAuthClients::yes); }
   /// TCP below TlsCluster::prefer. Names are not checked: the peer protocol says who a node is.
-  Stream connect_to_peer() const;
+  NetStream connect_to_peer() const;
   /// To another node's Redis port. Verified as a peer; by the system's CAs and `host` if there is no CA file.
-  Stream connect_to_redis_port(const std::string& host) const;
+  NetStream connect_to_redis_port(const std::string& host) const;
 
  private:
   struct Contexts {

@@ -20,7 +20,7 @@ thread_local std::string encrypted_bytes;
 constexpr std::size_t kMostUnsentAlertBytes = 1 << 10;
 }  // namespace
 
-class Stream::Tls {
+class NetStream::Tls {
  public:
   explicit Tls(std::unique_ptr<SSL, decltype(&SSL_free)> ssl) : ssl_(std::move(ssl)) {
     auto* bio = BIO_new(bio_method());
@@ -167,21 +167,21 @@ class Stream::Tls {
   bool input_over_ = false;
 };
 
-Stream::Stream() = default;
-Stream::Stream(Stream&&) noexcept = default;
-Stream& Stream::operator=(Stream&&) noexcept = default;
-Stream::~Stream() = default;
+NetStream::NetStream() = default;
+NetStream::NetStream(NetStream&&) noexcept = default;
+NetStream& NetStream::operator=(NetStream&&) noexcept = default;
+NetStream::~NetStream() = default;
 
-Stream::Stream(ssl_st* ssl) {
+NetStream::NetStream(ssl_st* ssl) {
   std::unique_ptr<SSL, decltype(&SSL_free)> owned(ssl, SSL_free);
   tls_ = std::make_unique<Tls>(std::move(owned));
 }
 
-std::optional<std::string_view> Stream::decrypt(std::string_view wire) { return tls_->decrypt(wire); }
-std::string_view Stream::encrypt(std::string_view data) { return tls_->encrypt(data); }
-std::string_view Stream::finish() { return tls_ ? tls_->finish() : std::string_view(); }
-bool Stream::established() const { return !tls_ || tls_->established(); }
-bool Stream::got_close_notify() const { return tls_->input_over(); }
-std::string Stream::error() const { return tls_ ? tls_->error() : std::string(); }
+std::optional<std::string_view> NetStream::decrypt(std::string_view wire) { return tls_->decrypt(wire); }
+std::string_view NetStream::encrypt(std::string_view data) { return tls_->encrypt(data); }
+std::string_view NetStream::finish() { return tls_ ? tls_->finish() : std::string_view(); }
+bool NetStream::established() const { return !tls_ || tls_->established(); }
+bool NetStream::got_close_notify() const { return tls_->input_over(); }
+std::string NetStream::error() const { return tls_ ? tls_->error() : std::string(); }
 
 }  // namespace kiwi

@@ -14,15 +14,15 @@ namespace kiwi {
 
 /// Over TCP, decode() and encode() return their argument. Over TLS they return a view of a buffer of the
 /// thread, valid until the thread calls the same function of any stream again.
-class Stream {
+class NetStream {
  public:
   /// TCP.
-  Stream();
+  NetStream();
   /// TLS; takes `ssl` over. See TlsContext.
-  explicit Stream(ssl_st* ssl);
-  Stream(Stream&&) noexcept;
-  Stream& operator=(Stream&&) noexcept;
-  ~Stream();
+  explicit NetStream(ssl_st* ssl);
+  NetStream(NetStream&&) noexcept;
+  NetStream& operator=(NetStream&&) noexcept;
+  ~NetStream();
 
   /// The data in these bytes from the socket. It includes every record that they complete: no data waits in
   /// the stream, so readiness of the socket alone tells when there is more. Hence it may exceed `wire` by one

@@ -127,7 +127,8 @@ void TlsAcceptor::go_on(PollSet::Tag id, std::string_view bytes) {
 void TlsAcceptor::complete(PollSet::Tag id, std::string_view input) {
   auto done = take(id);
   sockets_.remove(done.socket.fd());
-  options_.accepted({std::move(done.socket), std::move(done.stream).value_or(Stream()), std::string(input)});
+  options_.accepted(
+      {std::move(done.socket), std::move(done.stream).value_or(NetStream()), std::string(input)});
 }
 
 void TlsAcceptor::fail(PollSet::Tag id, std::string_view reason) {

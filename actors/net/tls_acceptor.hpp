@@ -27,7 +27,7 @@ namespace kiwi {
 
 struct AcceptedConnection {
   OwnedSocket socket;
-  Stream stream = {};
+  NetStream stream = {};
   std::string input = {};  // decoded data that came with the end of the handshake
 };
 
@@ -44,7 +44,7 @@ class TlsAcceptor {
   static constexpr std::size_t kSpareConnections = 8;
 
   struct Options {
-    std::function<Stream()> new_stream;
+    std::function<NetStream()> new_stream;
     /// Called in the IO loop, outside of any actor's handler.
     std::function<void(AcceptedConnection)> accepted;
     /// A connection that does not begin with a TLS record is accepted as TCP.
@@ -63,8 +63,8 @@ class TlsAcceptor {
     OwnedSocket socket;
     std::string address;
     std::uint64_t began_s = 0;
-    std::string first_bytes = {};       // until they tell TLS from TCP
-    std::optional<Stream> stream = {};  // from then on
+    std::string first_bytes = {};          // until they tell TLS from TCP
+    std::optional<NetStream> stream = {};  // from then on
   };
 
   PollSet::Tag least_promising() const;

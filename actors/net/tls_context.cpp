@@ -173,17 +173,17 @@ tl::expected<TlsContext, std::string> TlsContext::load(const PemFile& cert, cons
   return made;
 }
 
-Stream TlsContext::accept(TlsAuthClients auth) const {
+NetStream TlsContext::accept(TlsAuthClients auth) const {
   auto* ssl = allocated(SSL_new(context_.get()));
   const int required = auth == TlsAuthClients::yes ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
   SSL_set_verify(ssl, auth == TlsAuthClients::no ? SSL_VERIFY_NONE : SSL_VERIFY_PEER | required, nullptr);
   SSL_set_accept_state(ssl);
-  return Stream(ssl);
+  return NetStream(ssl);
 }
 
-Stream TlsContext::connect(const std::string& host) const {
+NetStream TlsContext::connect(const std::string& host) const {
   auto* ssl = allocated(SSL_new(context_.get()));
-  Stream stream(ssl);
+  NetStream stream(ssl);
   SSL_set_verify(ssl, SSL_VERIFY_PEER, nullptr);
   SSL_set_connect_state(ssl);
   if (!host.empty())

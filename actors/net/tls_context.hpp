@@ -30,9 +30,9 @@ class TlsContext {
   static tl::expected<TlsContext, std::string> load(const PemFile& cert, const PemFile& key,
                                                     const std::vector<PemFile>& cas);
 
-  Stream accept(TlsAuthClients auth) const;
+  NetStream accept(TlsAuthClients auth) const;
   /// The server's certificate must be of a trusted CA, and name `host` unless that is empty.
-  Stream connect(const std::string& host) const;
+  NetStream connect(const std::string& host) const;
 
   /// Why a side with the same CAs would reject the own certificate, as a client's or as a server's. Empty:
   /// it would not. Both require a certificate.

@@ -97,7 +97,7 @@ class JoinClient {
     hdl_ = self_->add_scribe(fd);
     self_->configure_read(hdl_, caf::io::receive_policy::at_most(kMaxLineBytes));
     line_.clear();
-    stream_ = tls_ ? tls_->connect_to_redis_port(dialogue_->target().host) : Stream();
+    stream_ = tls_ ? tls_->connect_to_redis_port(dialogue_->target().host) : NetStream();
     authenticating_ = !credentials_.empty();
     write(resp_command(authenticating_ ? credentials_.auth_command() : dialogue_->question()));
     start_timer(kJoinAnswerLimit);
@@ -154,7 +154,7 @@ class JoinClient {
   caf::typed_response_promise<AdminAnswer> promise_;
   DialerActor dialer_;
   caf::io::connection_handle hdl_;
-  Stream stream_;
+  NetStream stream_;
   std::string line_;
   bool authenticating_ = false;  // the next line answers AUTH
   bool pausing_ = false;

@@ -126,7 +126,7 @@ class PeerConnection {
   struct Lane {
     explicit Lane(std::uint64_t limit) : queue(limit) {}
     caf::io::connection_handle hdl;  // invalid while not connected
-    Stream stream;
+    NetStream stream;
     FrameReader reader{kMaxHelloBytes};
     PeerOutQueue queue;
   };
@@ -185,7 +185,7 @@ class PeerConnection {
     enter(Phase::greeting);
     auto& lane = lanes_[lane_];
     lane.hdl = self_->add_scribe(fd);
-    lane.stream = options_.tls ? options_.tls->connect_to_peer() : Stream();
+    lane.stream = options_.tls ? options_.tls->connect_to_peer() : NetStream();
     self_->configure_read(lane.hdl, caf::io::receive_policy::at_most(kMaxHelloBytes));
     self_->ack_writes(lane.hdl, true);
     auto hello = options_.hello;
@@ -277,7 +277,7 @@ class PeerConnection {
       if (!lane.hdl.invalid())
         hang_up(*self_, lane.hdl);
       lane.hdl.set_invalid();
-      lane.stream = Stream();
+      lane.stream = NetStream();
       lane.reader = FrameReader(kMaxHelloBytes);
       lane.queue.clear();
     }

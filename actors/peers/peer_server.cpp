@@ -145,7 +145,7 @@ class Server {
     std::uint8_t lane;
     std::string address;
     bool reads_long = false;
-    Stream stream = {};
+    NetStream stream = {};
   };
 
   void read_at_most(caf::io::connection_handle hdl, Inbound& in, bool long_reads) {

@@ -120,9 +120,9 @@ class AnswerReader {
   std::string_view rest_;
 };
 
-CommandResult<Stream> stream_to(const std::string& host, const NodeAccess& access) {
+CommandResult<NetStream> stream_to(const std::string& host, const NodeAccess& access) {
   if (!access.tls && access.ca_cert_file.empty() && access.cert_file.empty() && access.key_file.empty())
-    return Stream();
+    return NetStream();
   const auto context = TlsContext::load({"--cert", access.cert_file}, {"--key", access.key_file},
                                         {{"--cacert", access.ca_cert_file}});
   if (!context)
@@ -134,7 +134,7 @@ CommandResult<Stream> stream_to(const std::string& host, const NodeAccess& acces
 
 struct RedisConnection::State {
   ConnectionSocket socket;
-  Stream stream;
+  NetStream stream;
   std::string where;
   std::string input = {};
   bool has_received = false;
