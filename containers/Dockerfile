@@ -1,7 +1,6 @@
 # From the root of the source tree: docker build -f containers/Dockerfile -t kiwi .
 
 FROM debian:12 AS build
-RUN apt-get update && apt-get install -y --no-install-recommends git
 WORKDIR /src
 # The packages first, so that a change of the source does not install them again.
 COPY scripts/lib.sh scripts/deps.sh scripts/
@@ -18,7 +17,7 @@ RUN --mount=from=build,source=/src/build/packages,target=/packages \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
         /packages/kiwi-server_*.deb ca-certificates curl redis-tools \
     && rm -rf /var/lib/apt/lists/*
-COPY containers/kiwi-container /usr/local/bin/
+COPY --chmod=755 containers/kiwi-container /usr/local/bin/
 USER 999:999
 VOLUME /var/lib/kiwi
 EXPOSE 7379 17379 8379

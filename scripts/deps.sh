@@ -10,7 +10,7 @@
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 packages=(
-  g++ cmake ninja-build ccache
+  g++ cmake ninja-build ccache git
   libcaf-dev librocksdb-dev libcereal-dev libspdlog-dev libfmt-dev
   libcli11-dev libexpected-dev libxxhash-dev liblz4-dev liblzf-dev libisal-dev libsleef-dev nlohmann-json3-dev
   liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libssl-dev libcpp-httplib-dev
