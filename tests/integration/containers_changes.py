@@ -50,6 +50,22 @@ def scaling_and_losses(_options):
         wait_voters(third, [2, 3, 101, 104, 205])
 
 
+def strangers_and_gaps(_options):
+    with Network(ENVIRONMENT["KIWI_DOMAIN"]) as network:
+        first, second, third = pods = replicas(network, 3)
+        for pod in pods:
+            pod.environment["KIWI_INITIAL_NODES"] = "1"
+            pod.start()
+        wait_voters(first, [1, 2, 3])
+
+        # A second container with a member's host name leaves that member alone.
+        twin = network.pod("twin", third.environment, FLAGS)
+        twin.name = third.name
+        twin.start().wait_log("node 3 has this address and is running")
+        twin.stop()
+        wait_voters(first, [1, 2, 3])
+
+
 def compose_with_tls(_options):
     with Network() as network:
         pki = Pki(network.folder)
@@ -67,7 +83,7 @@ def compose_with_tls(_options):
 
 def main(options):
     enter_namespaces()
-    run_cases(options, [scaling_and_losses, compose_with_tls])
+    run_cases(options, [scaling_and_losses, strangers_and_gaps, compose_with_tls])
 
 
 if __name__ == "__main__":
