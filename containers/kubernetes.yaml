@@ -91,7 +91,7 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
             - {name: KIWI_DOMAIN, value: "kiwi-nodes.$(POD_NAMESPACE).svc"}
-            - {name: KIWI_INITIAL_NODES, value: "3"} # stays as it is when you add replicas
+            - {name: KIWI_INITIAL_NODES, value: "3"} # at most the number of replicas
             - {name: KIWI_REQUIREPASS_FILE, value: /etc/kiwi-secret/password}
           ports:
             - {name: redis, containerPort: 7379}

@@ -5,7 +5,7 @@ import re
 
 from containers import ENVIRONMENT, FLAGS, PASSWORD, PORTS, SERVICES, call, probes, read, replicas, wait_voters
 from kiwi import resp
-from kiwi.check import expect, expect_equal, run, run_cases
+from kiwi.check import eventually, expect, expect_equal, run, run_cases
 from kiwi.pods import Network, enter_namespaces
 from kiwi.tls import Pki
 
@@ -64,6 +64,12 @@ def strangers_and_gaps(_options):
         twin.start().wait_log("node 3 has this address and is running")
         twin.stop()
         wait_voters(first, [1, 2, 3])
+
+        # The only initial node is empty and the next one is down, but the one after it has the data.
+        second.stop()
+        first.lose_volume()
+        eventually(60, "kiwi-2 has no leader", lambda: probes(third) == [True, True, False])
+        first.start().wait_log("(kiwi-2: no_leader)")
 
 
 def compose_with_tls(_options):
