@@ -59,7 +59,7 @@ def strangers_and_gaps(_options):
         wait_voters(first, [1, 2, 3])
 
         # A second container with a member's host name leaves that member alone.
-        twin = network.pod("twin", third.environment, FLAGS)
+        twin = network.pod("twin", {k: v for k, v in third.environment.items() if k != "KIWI_DIR"}, FLAGS)
         twin.name = third.name
         twin.start().wait_log("node 3 has this address and is running")
         twin.stop()
