@@ -29,8 +29,7 @@ bool GenerationView::covers(const Generation::Entry& entry) const {
 
 void GenerationView::keep(const Generation::Entry& entry) {
   constexpr std::uint64_t kKeptSlotBytes = 128;
-  if (!covers(entry) || KIWI_MUTANT(reader_sees_later_writes) ||
-      !kept_.try_emplace(&entry, entry.slot).second)
+  if (!covers(entry) || !kept_.try_emplace(&entry, entry.slot).second)
     return;
   KIWI_MARK("read.passed_by_write");
   const auto bytes = kKeptSlotBytes + entry.slot.record.payload.size();
@@ -40,7 +39,7 @@ void GenerationView::keep(const Generation::Entry& entry) {
 
 const Generation::Slot& GenerationView::slot_of(const Generation::Entry& entry) const {
   const auto kept = kept_.find(&entry);
-  return kept != kept_.end() ? kept->second : entry.slot;
+  return kept != kept_.end() && !KIWI_MUTANT(reader_sees_later_writes) ? kept->second : entry.slot;
 }
 
 std::optional<Generation::Slot> GenerationView::find(std::uint64_t hash, std::string_view key) const {
