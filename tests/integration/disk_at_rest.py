@@ -9,7 +9,7 @@ from kiwi.cluster import Cluster
 
 MIB = 1 << 20
 KEYS = [f"key:{i}" for i in range(50)]
-# Segments of about 2 MiB. Node 1 flushes after 20 and 52 MiB of log.
+# Segments of about 2 MiB, each preallocated up to 1.5 MiB further. Up to 10 MiB of entries stay at rest.
 FLAGS = ["--log-keep", "8MiB", "--disk-reserve", "16MiB"]
 
 
@@ -23,9 +23,9 @@ def main(_options):
         log = os.path.join(node.dir, "log")
         update(node, 48, seed=1)
         busy = folder_bytes(log)
-        expect(busy > 24 * MIB, f"the log takes only {busy} bytes, so this test shows nothing")
+        expect(busy > 32 * MIB, f"the log takes only {busy} bytes, so this test shows nothing")
         eventually(120.0, "the log is small and has no spare segment",
-                   lambda: folder_bytes(log) < 16 * MIB and not glob.glob(os.path.join(log, "free-*")))
+                   lambda: folder_bytes(log) < 20 * MIB and not glob.glob(os.path.join(log, "free-*")))
         print(f"  the log took {busy / MIB:.0f} MiB, and takes {folder_bytes(log) / MIB:.0f} MiB at rest")
         expect_equal(node.call("SET", "after", "rest"), "OK", "the first write")
         update(node, 6, seed=2)
