@@ -32,8 +32,9 @@ class Load:
         return self.noise[start:start + self.size]
 
     def exchange(self, connection, client, writes, reads):
-        connection.send_raw(b"".join([resp.encode("SET", f"{client}:{key}", self.value(client, key)) for key in writes] +
-                                     [resp.encode("GET", f"{client}:{key}") for key in reads]))
+        sets = [resp.encode("SET", f"{client}:{key}", self.value(client, key)) for key in writes]
+        gets = [resp.encode("GET", f"{client}:{key}") for key in reads]
+        connection.send_raw(b"".join(sets + gets))
         for _ in writes:
             expect_equal(connection.read_reply(), "OK", "SET")
         for key in reads:
