@@ -84,10 +84,12 @@ void ClientConnection::finish_call(Slot& slot, std::uint64_t number, std::uint64
     slot.database = detail->queued.back().database;
   }
   instruments_.count_call(*slot.spec, us, failed);
-  if (instruments_.is_slow(us) && (slot.spec->flags & kFlagSkipSlowlog) == 0 &&
-      (!slot.command.args.empty() || (detail != nullptr && !detail->abbreviated.empty())))
-    instruments_.log_slow(slot.command.args.empty() ? detail->abbreviated : abbreviated(slot.command), us,
-                          info());
+  if (instruments_.is_slow(us) && (slot.spec->flags & kFlagSkipSlowlog) == 0) {
+    if (!slot.command.args.empty())
+      instruments_.log_slow(abbreviated(slot.command), us, info());
+    else if (detail != nullptr && !detail->abbreviated.empty())
+      instruments_.log_slow(detail->abbreviated, us, info());
+  }
   if (slot.monitored) {
     show_call(slot, detail);
     if (detail != nullptr && !is_transaction)
