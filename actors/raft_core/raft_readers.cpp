@@ -71,13 +71,16 @@ void RaftState::allow_deferral(std::vector<StateQuery>& queries) const {
 
 void RaftState::ask_readers() {
   while (auto job = reader_pool.next_job()) {
-    const auto asked_us = tracer ? now_us() : 0;
+    const auto asked_us = now_us();
+    const bool is_long = job->queries.front()->is_long;
     self->request(readers[job->reader], caf::infinite, ReadBatch{std::move(job->queries)})
         .then(
-            [this, reader = job->reader, asked_us](StateAnswers& m) {
+            [this, reader = job->reader, asked_us, is_long](StateAnswers& m) {
               if (tracer)
                 tracer->machine_answered(asked_us);
               reader_pool.finished(reader);
+              if (!is_long)
+                reader_pool.measured(m.answers.size(), now_us() - asked_us);
               queries_answered(m);
               deliver_answers();
             },

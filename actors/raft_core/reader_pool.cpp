@@ -19,14 +19,25 @@ void ReaderPool::add(std::shared_ptr<DeferredQuery> query, std::uint64_t now_tic
   queue.push_back({std::move(query), now_tick});
 }
 
+std::size_t ReaderPool::batch_size() const {
+  // An equal share for each reader, so that as many reads of the disk are in flight.
+  const auto share = short_.size() / std::max(idle_.size(), readers_ / 2);
+  const auto in_time = recent_us_ == 0 ? 0 : kBatchUs * recent_reads_ / recent_us_;
+  return std::max(std::clamp(share, kFewestInBatch, kMostInBatch), std::min(in_time, kMostInQuickBatch));
+}
+
+void ReaderPool::measured(std::size_t reads, std::uint64_t took_us) {
+  constexpr std::uint64_t kScale = 64;  // so that small sums decay too
+  recent_reads_ += reads * kScale - recent_reads_ / 8;
+  recent_us_ += took_us * kScale - recent_us_ / 8;
+}
+
 std::optional<ReaderPool::Job> ReaderPool::next_job() {
   const bool is_long = !long_.empty() && on_long_reads_.size() < kMostLongReads;
   auto& queue = is_long ? long_ : short_;
   if (idle_.empty() || queue.empty())
     return std::nullopt;
-  // An equal share for each reader, so that as many reads of the disk are in flight.
-  const auto sharing = std::max(idle_.size(), readers_ / 2);
-  const auto most = is_long ? 1 : std::clamp(queue.size() / sharing, kFewestInBatch, kMostInBatch);
+  const auto most = is_long ? 1 : batch_size();
   Job job{idle_.back(), {}};
   idle_.pop_back();
   if (is_long)

@@ -22,6 +22,9 @@ class ReaderPool {
   /// Of short queries. Fewer are not worth waking another thread.
   static constexpr std::size_t kFewestInBatch = 4;
   static constexpr std::size_t kMostInBatch = 32;
+  /// Reads from the page cache are too quick for that: a batch of them grows until it takes about so long.
+  static constexpr std::uint64_t kBatchUs = 1000;
+  static constexpr std::size_t kMostInQuickBatch = 128;
 
   struct Job {
     std::size_t reader = 0;
@@ -36,6 +39,8 @@ class ReaderPool {
   /// Its reader is busy until finished().
   std::optional<Job> next_job();
   void finished(std::size_t reader);
+  /// A job of so many short reads has taken so long. 0: there is no clock.
+  void measured(std::size_t reads, std::uint64_t took_us);
   /// For those whose clients have been given up: readers that hang must not make the queues grow.
   void drop_added_before(std::uint64_t tick);
 
@@ -45,7 +50,12 @@ class ReaderPool {
     std::uint64_t since_tick = 0;
   };
 
+  std::size_t batch_size() const;
+
   std::size_t readers_;
+  // Decaying sums over the last few jobs.
+  std::uint64_t recent_reads_ = 0;
+  std::uint64_t recent_us_ = 0;
   std::vector<std::size_t> idle_;  // the last to finish is taken first: its caches are warm
   std::vector<std::size_t> on_long_reads_;
   std::deque<Queued> short_;

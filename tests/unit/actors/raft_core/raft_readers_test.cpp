@@ -168,6 +168,15 @@ TEST_F(ReaderPoolTest, ShortReadsAreSharedOutInBatchesOfOneView) {
   EXPECT_THAT(job_sizes(), ElementsAre(ReaderPool::kMostInBatch));
 }
 
+TEST_F(ReaderPoolTest, QuickReadsGoInLargeBatchesUntilTheyGetSlow) {
+  pool.measured(10, 200);
+  add(60, false);
+  EXPECT_THAT(job_sizes(), ElementsAre(50, 10));
+  for (int i = 0; i < 20; ++i) pool.measured(4, 2000);
+  add(8, false);
+  EXPECT_THAT(job_sizes(), ElementsAre(4, 4));
+}
+
 TEST_F(ReaderPoolTest, LongReadsLeaveReadersForShortOnes) {
   add(5, true);
   add(3, false);
