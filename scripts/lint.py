@@ -13,6 +13,7 @@ import concurrent.futures
 import hashlib
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -22,7 +23,8 @@ ROOT = Path(__file__).resolve().parent.parent
 EXEMPT = "scripts/checks/lint_exempt.txt"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "kiwi-lint"
 # A unity build's compile_commands.json has no entries for single files. All libraries are on the default path.
-CXX_FLAGS = ["-x", "c++", "-std=c++20", "-w", "-I.", "-Iinclude", '-DKIWI_SOURCE_DIR=""', '-DKIWI_VERSION=""']
+CXX_FLAGS = ["-x", "c++", "-std=c++20", "-w", "-I.", "-Iinclude", '-DKIWI_SOURCE_DIR=""', '-DKIWI_VERSION=""',
+             "-DCPPHTTPLIB_OPENSSL_SUPPORT"]
 
 DEEP = "--deep" in sys.argv
 ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "mode=deep" if DEEP else "mode=shallow"]
@@ -44,6 +46,11 @@ def clang_tidy(paths: list[str]) -> str:
     fault = paths[0].startswith(("lab/", "tests/unit/lab/", "node/fault/"))
     flags = CXX_FLAGS + (["-DKIWI_FAULT_BUILD"] if fault else [])
     with tempfile.TemporaryDirectory() as folder:
+        # The template of a generated header stands in for it.
+        for template in Path("lab").glob("*/*.hpp.in"):
+            Path(folder, template.parent).mkdir(parents=True, exist_ok=True)
+            shutil.copy(template, Path(folder, template.with_suffix("")))
+        flags.append(f"-I{folder}")
         # Under this name the analyzer treats the included sources as the main file.
         joined = Path(folder, "UnifiedSource.cpp")
         joined.write_text("".join(f'#include "{path}"  // NOLINT\n' for path in paths), encoding="utf-8")
