@@ -40,7 +40,7 @@ struct PasswordOptions {
   std::string recovery_password;
 };
 
-struct NodeOptions {
+struct NodeOptions {  // NOLINT(clang-analyzer-optin.performance.Padding): ordered by topic
   // --- Identity. A directory that exists knows all of it, and what contradicts it is an error.
 
   /// Made at the first start. Belongs to one node at a time.
