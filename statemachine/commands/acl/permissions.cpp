@@ -103,7 +103,7 @@ std::optional<Denial> check_selector(const Selector& selector, const CommandSpec
 }  // namespace
 
 std::string denial_error(const Denial& denial) {
-  const auto by_reason = [&](std::string command, std::string key, std::string channel) {
+  const auto by_reason = [&](const std::string& command, const std::string& key, const std::string& channel) {
     if (denial.reason == Denial::Reason::command)
       return command;
     return denial.reason == Denial::Reason::key ? key : channel;
