@@ -13,7 +13,7 @@
 namespace kiwi::storage {
 
 rocksdb::Status open_or_cut_manifest(const rocksdb::Options& o, const std::string& dir, rocksdb::DB** db) {
-  const auto status = rocksdb::DB::Open(o, dir, db);
+  auto status = rocksdb::DB::Open(o, dir, db);
   TornManifest torn;
   if (!status.IsCorruption())
     return status;
