@@ -254,14 +254,15 @@ TEST_F(Views, ClosingWaitsForAReaderAtWork) {
   const auto keys = defer("KEYS *");
   std::future<void> closed;
   std::size_t answers = 0;
-  ASSERT_TRUE(keys->view->query_each({keys->query, keys->query}, true, [&](std::optional<StateAnswer>) {
-    ++answers;
-    closed = std::async(std::launch::async, [&] { machine.crash(); });
-    const auto has_begun = [&] { return std::async(read_on_view, keys, true).get() == "(closed)"; };
-    while (!has_begun()) std::this_thread::yield();
-    EXPECT_EQ(closed.wait_for(std::chrono::milliseconds(20)), std::future_status::timeout);
-    return true;
-  }));
+  ASSERT_TRUE(
+      keys->view->query_each({keys->query, keys->query}, true, [&](const std::optional<StateAnswer>&) {
+        ++answers;
+        closed = std::async(std::launch::async, [&] { machine.crash(); });
+        const auto has_begun = [&] { return std::async(read_on_view, keys, true).get() == "(closed)"; };
+        while (!has_begun()) std::this_thread::yield();
+        EXPECT_EQ(closed.wait_for(std::chrono::milliseconds(20)), std::future_status::timeout);
+        return true;
+      }));
   closed.get();
   EXPECT_EQ(answers, 1u);
 }
@@ -296,7 +297,7 @@ TEST(ViewsBesideWrites, AViewAlwaysAnswersAsTheMachineDidWhenItWasTaken) {
     std::array<std::jthread, 2> readers;
     std::size_t views = 0;
     for (auto next = history.begin(); next != history.end();) {
-      const auto end = next + std::min<std::ptrdiff_t>(1 + random() % 20, history.end() - next);
+      const auto end = next + std::min(static_cast<std::ptrdiff_t>(1 + random() % 20), history.end() - next);
       ASSERT_TRUE(machine->apply({std::exchange(next, end), end}));
       if (const auto work = machine->work_aside(); work && random() % 2 == 0)
         work();
@@ -307,12 +308,13 @@ TEST(ViewsBesideWrites, AViewAlwaysAnswersAsTheMachineDidWhenItWasTaken) {
       if (!deferred)
         continue;
       ++views;
-      reader = std::jthread([deferred, expected = show(machine->query(query)->reply)](std::stop_token stop) {
-        for (bool last = false; !last; std::this_thread::yield()) {
-          last = stop.stop_requested();
-          ASSERT_EQ(read_on_view(deferred), expected);
-        }
-      });
+      reader = std::jthread(
+          [deferred, expected = show(machine->query(query)->reply)](const std::stop_token& stop) {
+            for (bool last = false; !last; std::this_thread::yield()) {
+              last = stop.stop_requested();
+              ASSERT_EQ(read_on_view(deferred), expected);
+            }
+          });
     }
     EXPECT_GT(views, 100u);
   }
@@ -333,6 +335,7 @@ TEST(Prefetch, ABatchOnColdDataGivesTheRepliesAndTheStateOfSingleEntries) {
   const auto singly = open("singly");
   const auto history = random_history(5, 3000);
   std::vector<Reply> expected;
+  expected.reserve(history.size());
   for (const auto& entry : history) expected.push_back(singly->apply({entry}).value().replies.at(0));
   EXPECT_TRUE(together->apply(history).value().replies == expected);
   EXPECT_EQ(together->digest_now().value()->hex, singly->digest_now().value()->hex);
