@@ -1,5 +1,5 @@
-"""Writes are answered while a long read is still running, and the read shows the state of its own place. Reads that miss
-the cache give the right values and are counted. A node stops in order in the middle of a long read."""
+"""Writes are answered while a long read is still running, and the read shows the state of its own place. Reads that
+miss the cache give the right values and are counted. A node stops in order in the middle of a long read."""
 import select
 
 from kiwi import resp
@@ -54,7 +54,8 @@ def reads_that_miss_the_cache(_):
             load(connection, 50_000)
         with node.connect(PATIENCE_S) as connection:
             connection.send_raw(resp.encode("SET", "flag", 1) + resp.encode(*SPINNING) + resp.encode("SET", "flag", 2))
-            eventually(PATIENCE_S, "the long read has begun", lambda: node.call("GET", "flag", timeout=PATIENCE_S) == b"2")
+            eventually(PATIENCE_S, "the long read has begun",
+                       lambda: node.call("GET", "flag", timeout=PATIENCE_S) == b"2")
             expect_equal(node.stop(PATIENCE_S), 0, "exit code")
         node.start().wait_port(PATIENCE_S)
         cluster.wait_leader(PATIENCE_S)
