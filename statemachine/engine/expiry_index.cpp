@@ -11,7 +11,8 @@ ExpiryIndex::ExpiryIndex(Database& database, data_format::KeyspaceId keyspace, G
                          std::function<void()> before_search)
     : database_(database),
       keyspace_(keyspace),
-      changes_(&generation.expiries[keyspace]),
+      generation_(&generation),
+      added_(&generation.added_deadlines[keyspace]),
       before_search_(std::move(before_search)),
       end_(data_format::expiry_rows(keyspace).end),
       upper_(end_) {}
@@ -22,27 +23,29 @@ void ExpiryIndex::load() {
   release();
 }
 
-void ExpiryIndex::add(std::uint64_t deadline_ms, const std::string& key) {
-  Deadline deadline{deadline_ms, key};
-  if (changes_->removed.erase(deadline) == 0) {
-    changes_->added.insert(std::move(deadline));
+void ExpiryIndex::move(Generation::Entry& entry, std::uint64_t to_ms) {
+  const auto from_ms = entry.slot.deadline_ms();
+  if (from_ms != 0 && from_ms != entry.stored_deadline_ms)
+    added_->erase(entry.added_deadline);
+  else if (from_ms != 0 && from_ms <= database_first_ms_)
+    first_unsure_ = true;  // the database's rows before its known first one are all removed already
+  if (to_ms == 0)
+    return;
+  if (to_ms != entry.stored_deadline_ms) {
+    entry.added_deadline = added_->emplace(to_ms, entry.key).first;
     return;
   }
   // The iterator may have gone past this row; it may be the database's first again.
   release();
-  if (database_first_ms_ == 0 || deadline_ms <= database_first_ms_) {
-    database_first_ms_ = deadline_ms;
+  if (database_first_ms_ == 0 || to_ms <= database_first_ms_) {
+    database_first_ms_ = to_ms;
     database_first_key_.clear();
   }
 }
 
-void ExpiryIndex::remove(std::uint64_t deadline_ms, const std::string& key) {
-  Deadline deadline{deadline_ms, key};
-  if (changes_->added.erase(deadline) != 0)
-    return;
-  changes_->removed.insert(std::move(deadline));
-  // Every row of the database before the known first one is removed already, so only that one matters.
-  first_unsure_ = first_unsure_ || deadline_ms <= database_first_ms_;
+bool ExpiryIndex::is_removed(const data_format::ExpiryRowParts& row) const {
+  const auto* entry = generation_->find(data_format::key_hash(row.key) ^ keyspace_salt(keyspace_), row.key);
+  return entry != nullptr && entry->stored_deadline_ms == row.deadline_ms && entry->removes_deadline();
 }
 
 std::optional<ExpiryIndex::Deadline> ExpiryIndex::first_in_database() {
@@ -57,12 +60,11 @@ std::optional<ExpiryIndex::Deadline> ExpiryIndex::first_in_database() {
     const auto parts = data_format::parse_expiry_row(rows_->key().ToStringView());
     if (!parts)
       throw_corruption("a row of the index of deadlines cannot be decoded");
-    Deadline deadline{parts->deadline_ms, std::string(parts->key)};
-    if (!changes_->removed.contains(deadline)) {
-      database_first_ms_ = deadline.first;
-      database_first_key_ = deadline.second;
+    if (!is_removed(*parts)) {
+      database_first_ms_ = parts->deadline_ms;
+      database_first_key_ = parts->key;
       first_unsure_ = false;
-      return deadline;
+      return Deadline{database_first_ms_, database_first_key_};
     }
   }
   if (!rows_->status().ok())
@@ -75,29 +77,29 @@ std::optional<ExpiryIndex::Deadline> ExpiryIndex::first_in_database() {
 
 std::optional<ExpiryIndex::Deadline> ExpiryIndex::first() {
   auto earliest = first_in_database();
-  const auto& added = changes_->added;
-  if (!added.empty() && (!earliest || *added.begin() < *earliest))
-    earliest = *added.begin();
+  if (!added_->empty() && (!earliest || *added_->begin() < Generation::Deadline(*earliest)))
+    earliest.emplace(*added_->begin());
   return earliest;
 }
 
 std::uint64_t ExpiryIndex::first_time() {
   if (first_unsure_)
     first_in_database();
-  if (changes_->added.empty())
+  if (added_->empty())
     return database_first_ms_;
-  const auto added = changes_->added.begin()->first;
+  const auto added = added_->begin()->first;
   return database_first_ms_ == 0 ? added : std::min(added, database_first_ms_);
 }
 
 void ExpiryIndex::go_on_with(Generation& generation) {
   const auto earliest = first_time();
   // The rows that this generation adds join those of the database.
-  const bool adds_there = !changes_->added.empty() && changes_->added.begin()->first == earliest;
+  const bool adds_there = !added_->empty() && added_->begin()->first == earliest;
   if (earliest != database_first_ms_ || adds_there)
     database_first_key_.clear();
   database_first_ms_ = earliest;
-  changes_ = &generation.expiries[keyspace_];
+  generation_ = &generation;
+  added_ = &generation.added_deadlines[keyspace_];
   release();
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "statemachine/engine/database.hpp"
 #include "statemachine/engine/generation.hpp"
@@ -15,7 +16,7 @@ namespace kiwi {
 /// that is being filled.
 class ExpiryIndex {
  public:
-  using Deadline = Generation::Deadline;
+  using Deadline = std::pair<std::uint64_t, std::string>;
 
   /// Takes the database for empty of such rows. `before_search` returns once the database has all earlier
   /// generations, or throws.
@@ -26,9 +27,8 @@ class ExpiryIndex {
   /// Right after opening, if it is not empty.
   void load();
 
-  /// These two never ask the database, and undo each other.
-  void add(std::uint64_t deadline_ms, const std::string& key);
-  void remove(std::uint64_t deadline_ms, const std::string& key);
+  /// Before the entry's slot gets another deadline; 0: none. Never asks the database.
+  void move(Generation::Entry& entry, std::uint64_t to_ms);
   /// 0: no key expires.
   std::uint64_t first_time();
   std::optional<Deadline> first();
@@ -40,10 +40,12 @@ class ExpiryIndex {
 
  private:
   std::optional<Deadline> first_in_database();
+  bool is_removed(const data_format::ExpiryRowParts& row) const;
 
   Database& database_;
   data_format::KeyspaceId keyspace_;
-  Generation::Expiries* changes_;
+  const Generation* generation_;
+  Generation::Deadlines* added_;
   std::function<void()> before_search_;
   std::string end_;
   rocksdb::Slice upper_;

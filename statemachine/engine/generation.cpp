@@ -56,13 +56,12 @@ void Generation::preserve_for_views(const Entry& entry) {
 }
 
 bool Generation::destroy_some(std::size_t most) {
-  // A key has at most one deadline in each of the sets: they are empty when the entries are.
+  // A key adds at most one deadline: the sets are empty when the entries are.
   for (; most > 0 && !entries_.empty(); --most) {
     entries_.pop_front();
-    for (auto& [keyspace, changes] : expiries)
-      for (auto* deadlines : {&changes.added, &changes.removed})
-        if (!deadlines->empty())
-          deadlines->erase(deadlines->begin());
+    for (auto& [keyspace, deadlines] : added_deadlines)
+      if (!deadlines.empty())
+        deadlines.erase(deadlines.begin());
     if (!order_.empty())
       order_.erase(order_.begin());
   }
@@ -119,11 +118,15 @@ void Generation::collect(RowSink& rows) const {
   };
   std::vector<Sorted> sorted;
   sorted.reserve(changed.size());
-  for (const auto* entry : changed)
-    if (entry->slot.changed && !is_dropped(*entry))
-      sorted.push_back({entry->keyspace - 1,
-                        entry->keyspace == kOfPages ? 0 : entry->hash ^ keyspace_salt(entry->keyspace),
-                        entry});
+  std::map<KeyspaceId, std::vector<Deadline>> removed;
+  for (const auto* entry : changed) {
+    if (!entry->slot.changed || is_dropped(*entry))
+      continue;
+    sorted.push_back({entry->keyspace - 1,
+                      entry->keyspace == kOfPages ? 0 : entry->hash ^ keyspace_salt(entry->keyspace), entry});
+    if (entry->removes_deadline())
+      removed[entry->keyspace].emplace_back(entry->stored_deadline_ms, entry->key);
+  }
   std::ranges::sort(sorted, [](const Sorted& a, const Sorted& b) {
     return std::tie(a.keyspace, a.hash, a.entry->key) < std::tie(b.keyspace, b.hash, b.entry->key);
   });
@@ -131,20 +134,23 @@ void Generation::collect(RowSink& rows) const {
   std::ranges::transform(sorted, ordered.begin(), &Sorted::entry);
   const auto first_keyspace =
       std::ranges::partition_point(ordered, [](const Entry* entry) { return entry->keyspace != 0; });
-  for (const auto& [keyspace, changes] : expiries)
+  for (const auto& [keyspace, added] : added_deadlines)
     if (keyspace != 0)
-      collect_expiries(keyspace, rows);
+      collect_expiries(keyspace, std::move(removed[keyspace]), rows);
   collect_entries({ordered.begin(), first_keyspace}, rows);
-  collect_expiries(0, rows);
+  collect_expiries(0, std::move(removed[0]), rows);
   collect_entries({first_keyspace, ordered.end()}, rows);
 }
 
-void Generation::collect_expiries(data_format::KeyspaceId keyspace, RowSink& rows) const {
-  const auto found = expiries.find(keyspace);
-  if (found == expiries.end() || dropped_keyspaces.contains(keyspace))
+void Generation::collect_expiries(data_format::KeyspaceId keyspace, std::vector<Deadline> removed,
+                                  RowSink& rows) const {
+  const auto found = added_deadlines.find(keyspace);
+  if (found == added_deadlines.end() || dropped_keyspaces.contains(keyspace))
     return;
-  const auto& [added, removed] = found->second;
-  for (auto out = removed.begin(), in = added.begin(); out != removed.end() || in != added.end();) {
+  const auto& added = found->second;
+  std::ranges::sort(removed);
+  auto out = removed.begin();
+  for (auto in = added.begin(); out != removed.end() || in != added.end();) {
     if (in == added.end() || (out != removed.end() && *out < *in)) {
       rows.remove(data_format::expiry_row(out->first, out->second, keyspace));
       ++out;

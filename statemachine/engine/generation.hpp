@@ -44,7 +44,12 @@ struct Generation {
     bool changed = false;
     std::uint64_t saved_at = 0;  // the savepoint that last saved it (Overlay)
     data_format::Record record;
+
+    std::uint64_t deadline_ms() const { return present ? record.meta.expire_at_ms : 0; }
   };
+  /// A row of the expiry index. The key is that of an entry.
+  using Deadline = std::pair<std::uint64_t, std::string_view>;
+  using Deadlines = std::set<Deadline>;
   struct Entry {
     std::uint64_t hash = 0;  // salted
     std::string key;
@@ -52,12 +57,13 @@ struct Generation {
     std::uint32_t number = 0;  // its position in entries()
     bool listed = false;       // in `changed`
     Slot slot;
-  };
-  using Deadline = std::pair<std::uint64_t, std::string>;
-  /// To be added to and taken from the expiry index of one keyspace. Invariant: disjoint.
-  struct Expiries {
-    std::set<Deadline> added;
-    std::set<Deadline> removed;
+    std::uint64_t stored_deadline_ms = 0;  // the key's before this generation; 0: none
+    Deadlines::iterator added_deadline{};  // valid if the slot has a deadline, and another one
+
+    /// The expiry index loses the row of the stored deadline.
+    bool removes_deadline() const {
+      return stored_deadline_ms != 0 && slot.deadline_ms() != stored_deadline_ms;
+    }
   };
   /// A key, as its row is ordered.
   struct Position {
@@ -115,7 +121,8 @@ struct Generation {
 
   /// In the order of their first change. One whose change was rolled back stays.
   std::vector<Entry*> changed;
-  std::map<data_format::KeyspaceId, Expiries> expiries;
+  /// What the expiry index gains. Has every keyspace in which a deadline has changed.
+  std::map<data_format::KeyspaceId, Deadlines> added_deadlines;
   // Their rows go, those in here too.
   std::set<data_format::KeyspaceId> dropped_keyspaces;
   std::set<std::pair<data_format::KeyspaceId, std::uint64_t>> dropped_versions;
@@ -149,7 +156,7 @@ struct Generation {
   const Entry* any_with(std::uint64_t hash) const;
   void preserve_for_views(const Entry& entry);
   bool is_dropped(const Entry& entry) const;
-  void collect_expiries(data_format::KeyspaceId keyspace, RowSink& rows) const;
+  void collect_expiries(data_format::KeyspaceId keyspace, std::vector<Deadline> removed, RowSink& rows) const;
   void collect_entries(std::span<const Entry* const> ordered, RowSink& rows) const;
 
   std::mutex order_mutex_;  // of the next two; taken before mutex_

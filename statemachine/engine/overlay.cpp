@@ -23,10 +23,6 @@ constexpr std::uint64_t kMostPagesErasedSinglyAtOnce = 64u << 10;
 
 std::uint64_t page_hash(std::string_view row) { return data_format::key_hash(row) ^ keyspace_salt(kOfPages); }
 
-std::uint64_t deadline_of(const Generation::Slot& slot) {
-  return slot.present ? slot.record.meta.expire_at_ms : 0;
-}
-
 bool tells(const Generation::Slot& slot, bool want_payload) {
   return !slot.present || slot.has_payload || !want_payload;
 }
@@ -158,6 +154,7 @@ Overlay::Entry& Overlay::entry_of(const Keyspace& keyspace, std::string_view key
     slot.in_database = slot.present;
     entry = &now_->add(hash, key, keyspace.id);
     now_->bytes += kRowOverheadBytes + key.size() + slot.record.payload.size();
+    entry->stored_deadline_ms = slot.deadline_ms();
     entry->slot = std::move(slot);
   } else {
     now_->preserve(*entry);
@@ -176,15 +173,16 @@ Overlay::Entry& Overlay::entry_of(const Keyspace& keyspace, std::string_view key
 }
 
 void Overlay::move_deadline(Entry& entry, std::uint64_t to_ms) {
-  const auto from_ms = deadline_of(entry.slot);
+  const auto from_ms = entry.slot.deadline_ms();
   if (from_ms == to_ms)
     return;
-  auto& index = index_of(entry.keyspace);
-  if (from_ms != 0)
-    index.remove(from_ms, entry.key);
-  if (to_ms != 0)
-    index.add(to_ms, entry.key);
-  now_->bytes += kDeadlineOverheadBytes + entry.key.size();
+  index_of(entry.keyspace).move(entry, to_ms);
+  // One row of the index comes and one goes, however often the deadline moves.
+  const auto bytes = kDeadlineOverheadBytes + 2 * entry.key.size();
+  if (from_ms == entry.stored_deadline_ms)
+    now_->bytes += bytes;
+  else if (to_ms == entry.stored_deadline_ms)
+    now_->bytes -= std::min(now_->bytes, bytes);
 }
 
 void Overlay::assign(Entry& entry, const Record* record) {
@@ -210,7 +208,7 @@ Overlay::Replaced Overlay::put(std::uint8_t database, std::string_view key, cons
   keyspace.keys += s.present ? 0 : 1;
   state_.keys += s.present || database == data_format::kSystemDatabase ? 0 : 1;
   for (auto* expiring : {&keyspace.keys_with_expiry, &state_.keys_with_expiry})
-    *expiring = *expiring + (own.meta.expire_at_ms != 0 ? 1 : 0) - (deadline_of(s) != 0 ? 1 : 0);
+    *expiring = *expiring + (own.meta.expire_at_ms != 0 ? 1 : 0) - (s.deadline_ms() != 0 ? 1 : 0);
   assign(entry, &own);
   if (state_.has_expired(own.meta.expire_at_ms, state_.clock_ms))
     remove(keyspace, entry, Pages::drop);
@@ -224,7 +222,7 @@ void Overlay::remove(Keyspace& keyspace, Entry& entry, Pages pages) {
   begin_change(entry);
   --keyspace.keys;
   state_.keys -= keyspace.id == data_format::kSystemDatabase ? 0 : 1;
-  if (deadline_of(entry.slot) != 0) {
+  if (entry.slot.deadline_ms() != 0) {
     KIWI_ASSERT(keyspace.keys_with_expiry > 0, "the number of deadlines fits the rows");
     --keyspace.keys_with_expiry;
     --state_.keys_with_expiry;
@@ -387,7 +385,7 @@ std::uint64_t Overlay::remove_expired(std::uint64_t limit, const OnExpired& tell
     const auto expiry = index_of(keyspace.id).first();
     KIWI_ASSERT(expiry.has_value(), "a first deadline belongs to a row of the index");
     auto& entry = entry_of(keyspace, expiry->second);
-    if (deadline_of(entry.slot) != expiry->first)
+    if (entry.slot.deadline_ms() != expiry->first)
       throw_corruption("the index of deadlines names a key that has no such deadline");
     tell(database, entry.key, entry.slot.record.meta);
     remove(keyspace, entry, Pages::drop);

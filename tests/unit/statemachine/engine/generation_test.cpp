@@ -79,13 +79,9 @@ TEST_F(OldGenerationsTest, ACommandWithManyKeysDestroysAsMany) {
 
 TEST_F(OldGenerationsTest, DeadlinesGoInStepsToo) {
   const auto old = add(1).lock();
-  for (std::uint64_t i = 0; i < old->size(); ++i) {
-    old->expiries[0].added.emplace(100 + i, "key");
-    old->expiries[0].removed.emplace(1 + i, "key");
-  }
+  for (std::uint64_t i = 0; i < old->size(); ++i) old->added_deadlines[0].emplace(100 + i, "key");
   old_.destroy_some();
-  EXPECT_EQ(old->expiries[0].added.size(), OldGenerations::kEntriesPerStep);
-  EXPECT_EQ(old->expiries[0].removed.size(), OldGenerations::kEntriesPerStep);
+  EXPECT_EQ(old->added_deadlines[0].size(), OldGenerations::kEntriesPerStep);
 }
 
 }  // namespace

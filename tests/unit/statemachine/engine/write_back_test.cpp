@@ -153,6 +153,26 @@ TEST(WriteBack, WhatIsTakenFromTheCacheCountsAsGathered) {
   EXPECT_GE(write_backs, 1) << "two megabytes are gathered, and one may be";
 }
 
+TEST(WriteBack, AnExpiryTimeThatKeepsMovingIsGatheredOnce) {
+  const auto folder = Folder::in_memory();
+  Machine machine(folder.path("data"), 0, three_nodes(), 4u << 10);
+  machine.write("SET session v PX 5000");
+  const auto flushed = machine->flush().value();
+  for (int i = 0; i < 1000; ++i, ++machine.now_ms) {
+    machine.write("SET session v PX 1000");
+    ASSERT_EQ(machine.next_deadline_ms, machine.now_ms + 1000);
+    ASSERT_FALSE(machine->work_aside() && i > 0) << "a write-back has begun after " << i;
+  }
+  EXPECT_EQ(machine->written(), flushed);
+  ASSERT_TRUE(machine->flush());
+  machine.crash();
+  machine.open();
+  machine.now_ms += 1000;
+  machine.tick();
+  EXPECT_EQ(machine->stats().keys, 0u);
+  EXPECT_EQ(machine.next_deadline_ms, 0u) << "the first row of the index is gone too";
+}
+
 TEST(WriteBack, ACrashComesBackToWhatWasFlushedWhateverWasWritten) {
   Folder folder;
   Machine machine(folder.path("data"), 256u << 10, three_nodes(), 1500);
