@@ -2,12 +2,25 @@
 
 #include "rocksdb/env.h"
 #include "rocksdb/sst_file_reader.h"
+#include "rocksdb/table.h"
 #include "storage/db/kept_table.hpp"
 
 namespace kiwi {
+namespace {
+
+/// Every lookup asks every file of level 0, so their filters are in memory anyway, and finding the partition
+/// would cost more than asking it.
+rocksdb::Options with_unpartitioned_filter(rocksdb::Options options) {
+  auto table = *options.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>();
+  table.partition_filters = false;
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  return options;
+}
+
+}  // namespace
 
 NewTable::NewTable(rocksdb::DB& db, const std::string& dir)
-    : db_(db), path_(dir + "/" + storage::kNewTable), options_(db.GetOptions()) {
+    : db_(db), path_(dir + "/" + storage::kNewTable), options_(with_unpartitioned_filter(db.GetOptions())) {
   // As a merge: at the pace of the database's own jobs (storage/db/job_pace.hpp). The system's cache keeps
   // what will be read soon.
   writer_ = std::make_unique<rocksdb::SstFileWriter>(rocksdb::EnvOptions(options_), options_, nullptr, false,

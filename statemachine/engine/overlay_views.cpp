@@ -51,6 +51,12 @@ bool Overlay::knows(std::uint8_t database, std::string_view key, bool want_paylo
 }
 
 void Overlay::prefetch(std::span<const Key> keys, bool want_payload) {
+  if (view_ == nullptr) {
+    std::vector<std::uint64_t> hashes;
+    hashes.reserve(keys.size());
+    for (const auto& [database, key] : keys) hashes.push_back(hash_of(database, key));
+    foresee(hashes);
+  }
   std::vector<std::string> rows;
   for (const auto& [database, key] : keys)
     if (!knows(database, key, want_payload))
