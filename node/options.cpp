@@ -196,7 +196,7 @@ void define_process(CLI::App& app, ProgramOptions& o, Raw& raw) {
   add_number(app, "--worker-threads", "N", o.worker_threads, "Threads of the actor scheduler")
       ->check(CLI::Range(1u, 64u));
   add_number(app, "--background-nice", "N", o.background_nice,
-             "Added to the nice value of compactions, write-back and snapshots");
+             "Added to the nice value of compactions, write-back, snapshots and readers");
   app.add_flag("--version", raw.version, "Print the version and exit");
 }
 

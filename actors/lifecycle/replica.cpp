@@ -70,7 +70,7 @@ Replica spawn_replica(caf::actor_system& system, OpenedReplica opened, ReplicaOp
   r.adaptor = spawn_adaptor(system, r.log_store, r.state_machine, epoch);
   ReplicaStart start;
   while (options.machine.defers_queries && start.readers.size() < options.readers)
-    start.readers.push_back(spawn_reader(system, mode));
+    start.readers.push_back(spawn_reader(system, mode, options.on_background_thread));
   start.options = std::move(options);
   start.restored = std::move(opened.restored);
   start.bindings = std::move(opened.bindings);

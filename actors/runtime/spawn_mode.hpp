@@ -9,7 +9,7 @@ namespace kiwi {
 /// (the laboratory runs all of them in one thread).
 enum class SpawnMode : std::uint8_t { own_thread, scheduled };
 
-/// Called once on each thread that few commands wait for, that of write-backs and that of snapshots, when
+/// Called once on each thread that few commands wait for (write-backs, snapshots, exports and readers) when
 /// it begins; to lower its priority, say. Only with SpawnMode::own_thread. May be empty.
 using OnBackgroundThread = std::function<void()>;
 

@@ -57,17 +57,19 @@ caf::result<StateAnswers> read_batch(std::vector<std::shared_ptr<DeferredQuery>>
   return result;
 }
 
-ReaderActor::behavior_type reader_behavior(ReaderActor::stateful_pointer<ReaderState> self) {
-  name_own_thread(*self, "kiwi.reader");
+ReaderActor::behavior_type reader_behavior(ReaderActor::stateful_pointer<ReaderState> self,
+                                           const OnBackgroundThread& tell) {
+  name_background_thread(*self, "kiwi.reader", tell);
   // Moved, so that the view is let go on this thread and before the answer.
   return {[](ReadBatch& m) { return read_batch(std::move(m.queries)); }};
 }
 
 }  // namespace
 
-ReaderActor spawn_reader(caf::actor_system& system, SpawnMode mode) {
-  return mode == SpawnMode::own_thread ? system.spawn<caf::detached>(reader_behavior)
-                                       : system.spawn(reader_behavior);
+ReaderActor spawn_reader(caf::actor_system& system, SpawnMode mode,
+                         const OnBackgroundThread& on_background_thread) {
+  return mode == SpawnMode::own_thread ? system.spawn<caf::detached>(reader_behavior, on_background_thread)
+                                       : system.spawn(reader_behavior, on_background_thread);
 }
 
 }  // namespace kiwi

@@ -21,7 +21,9 @@ struct ReadBatch {
 /// answer any more, and those whose batch has too many bytes of replies, are rejected as overloaded.
 using ReaderActor = caf::typed_actor<caf::replies_to<ReadBatch>::with<StateAnswers>>;
 
-ReaderActor spawn_reader(caf::actor_system& system, SpawnMode mode);
+/// A reader is a background thread: on few cores, many of them would keep every write waiting for its turn.
+ReaderActor spawn_reader(caf::actor_system& system, SpawnMode mode,
+                         const OnBackgroundThread& on_background_thread = {});
 
 }  // namespace kiwi
 

@@ -132,7 +132,7 @@ struct NodeOptions {  // NOLINT(clang-analyzer-optin.performance.Padding): order
   std::uint64_t disk_reserve_bytes = 512ull << 20;
   /// A second, of the log and as many of the data, read again to verify their checksums; 0: none.
   std::uint64_t scrub_rate_bytes = 0;
-  /// Added to the nice value of the node's threads for write-back and snapshots.
+  /// Added to the nice value of the node's threads for write-back, snapshots and readers.
   std::uint32_t background_nice = 10;
   /// CAF's IO thread serves nothing but this node, as in kiwi-node. Raft then runs there, not on the
   /// scheduler, and syncs short writes inline: that is faster, and stalls any other broker.

@@ -230,7 +230,7 @@ def only_background_threads_give_way(_):
         raise Unavailable("the tests run with so low a priority that nothing can be ten lower")
     for flags, by in (((), 10), (("--background-nice", "3"), 3)):
         with Cluster(1, extra=flags) as cluster:
-            wanted = dict.fromkeys(("rocksdb:low", "kiwi.write-back", "kiwi.snapshots"), by)
+            wanted = dict.fromkeys(("rocksdb:low", "kiwi.write-back", "kiwi.snapshots", "kiwi.reader"), by)
             eventually(5.0, f"these threads and no others are lowered: {wanted}",
                        lambda: lowered_threads(cluster.nodes[0]) == wanted)
 
