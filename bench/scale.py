@@ -39,27 +39,30 @@ class Run:
         self.keys: int = options.keys
         self.programs: dict[str, str] = {"Kiwi": kiwi_node(), **({"before": options.before} if options.before else {})}
 
+    @staticmethod
+    @contextlib.contextmanager
+    def kiwi(name: str, program: str, nodes: int, *flags: str) -> Iterator[Server]:
+        with Cluster(nodes, ["--request-timeout-ms", "60000", *flags], start=False) as cluster:
+            for node in cluster.nodes:
+                node.program = program
+            cluster.start()
+            leader = cluster.wait_leader()
+            yield Server(name, leader.redis_port, leader.dir, leader.process)
+
     @contextlib.contextmanager
     def kiwis(self, nodes: int, *flags: str) -> Iterator[list[Server]]:
         with contextlib.ExitStack() as stack:
-            servers = []
-            for name, program in self.programs.items():
-                cluster = stack.enter_context(Cluster(nodes, ["--request-timeout-ms", "60000", *flags], start=False))
-                for node in cluster.nodes:
-                    node.program = program
-                cluster.start()
-                leader = cluster.wait_leader()
-                servers.append(Server(name, leader.redis_port, leader.dir, leader.process))
-            yield servers
+            yield [stack.enter_context(self.kiwi(name, program, nodes, *flags))
+                   for name, program in self.programs.items()]
 
     def in_turns(self, servers: list[Server], measure: Callable[[Server], float]) -> Rounds:
         rounds = [[measure(server) for server in servers] for _ in range(self.rounds)]
         return {server.name: list(figures) for server, figures in zip(servers, zip(*rounds))}
 
-    def rate(self, server: Server, what: str, keys: int, *flags: str) -> float:
+    def rate(self, server: Server, what: str, keys: int, *flags: str, warm_up: float = 0.3) -> float:
         program = Path(kiwi_node()).parent.parent / "bench" / "kiwi-load"
         seen = json.loads(subprocess.check_output(
-            [str(program), "--port", str(server.port), "--what", what, "--keys", str(keys), "--warm-up", "0.3",
+            [str(program), "--port", str(server.port), "--what", what, "--keys", str(keys), "--warm-up", str(warm_up),
              "--seconds", str(self.seconds), "--seed", str(random.getrandbits(32)), *flags]))
         if seen["errors"]:
             raise RuntimeError(f"{server.name} answered with errors: {seen['errors']}")
@@ -127,13 +130,24 @@ def load(servers: list[Server], keys: int, value_bytes: int, parts: int) -> Roun
     return rates
 
 
+def cache_files(server: Server) -> None:
+    """Brings its SST files into the page cache: some hosts drop pages that were idle for a minute."""
+    for path in Path(server.folder).rglob("*.sst"):
+        with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
+            while file.read(1 << 20):
+                pass
+
+
 def beyond_cache(run: Run) -> None:
+    def reads(server: Server, depth: str) -> float:
+        cache_files(server)
+        return run.rate(server, "get", run.keys, "--pipeline", depth)
+
     with run.kiwis(1, "--cache", "256MiB") as kiwis, references.on_disk(256) as other:
         servers = [*kiwis, other]
         row(f"loading {run.keys:,} keys by MSET, keys/s", load(servers, run.keys, 96, run.rounds), reference=other.name)
         for depth in ("1", "16"):
-            row(f"GET over them, pipeline {depth}, ops/s",
-                run.in_turns(servers, lambda server: run.rate(server, "get", run.keys, "--pipeline", depth)),
+            row(f"GET over them, pipeline {depth}, ops/s", run.in_turns(servers, lambda server: reads(server, depth)),
                 reference=other.name)
         row("peak RSS, MiB", {server.name: [server.process.peak_resident_bytes() / 2**20] for server in servers})
 
@@ -212,8 +226,34 @@ def at_rest(run: Run) -> None:
         row("after 30 s of rest, MB", sizes(servers))
 
 
+def io_seconds(server: Server) -> list[float]:
+    """CPU time of the IO thread, and then of each one that --io-threads adds."""
+    tasks = sorted(Path(f"/proc/{server.process.pid}/task").iterdir())
+    return [int((task / "schedstat").read_text().split()[0]) / 1e9
+            for name in ("caf.multiplexer", "kiwi.io") for task in tasks if (task / "comm").read_text().strip() == name]
+
+
+def io_threads(run: Run) -> None:
+    counted: dict[str, list[list[float]]] = {}
+
+    def reads(server: Server) -> float:
+        before = io_seconds(server)
+        rate = run.rate(server, "get", 100_000, "--clients", "200", warm_up=0)
+        each = [(now - then) * 1e6 / (rate * run.seconds) for now, then in zip(io_seconds(server), before)]
+        counted.setdefault(server.name, []).append(each)
+        return rate
+
+    with contextlib.ExitStack() as stack:
+        servers = [stack.enter_context(run.kiwi(f"{count} IO", kiwi_node(), 1, "--io-threads", count)) for count in "124"]
+        load(servers, 100_000, 96, 1)
+        row("GET with 200 connections, by --io-threads, ops/s", run.in_turns(servers, reads), reference="1 IO")
+    for name, rounds in counted.items():
+        threads = " + ".join(f"{statistics.median(thread):.1f}" for thread in zip(*rounds))
+        print(f"| CPU time of a GET on each thread with {name}, us | {threads} |")
+
+
 def main() -> None:
-    parts = {part.__name__: part for part in (beyond_cache, from_disk, expiry, apart, at_rest)}
+    parts = {part.__name__: part for part in (beyond_cache, from_disk, expiry, apart, at_rest, io_threads)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", nargs="+", choices=list(parts), default=list(parts))
     parser.add_argument("--rounds", type=int, default=5)
