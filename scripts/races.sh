@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Looks for data races: builds kiwi-node with ThreadSanitizer into build-races/, and runs a cluster in which all
-# threads have work (tests/integration/all_threads_at_work.py). Exit code 0: it passed, and nothing was reported.
+# threads have work (tests/integration/all_threads_at_work.py), and the tests of IO threads and readers. Exit code 0:
+# they passed, and nothing was reported.
 #
 #   scripts/races.sh [ROUNDS]     default 3
 #
@@ -42,10 +43,14 @@ step "run"
 reports="$folder/reports"
 rm -rf "$reports" && mkdir "$reports"
 passed=yes
+export KIWI_NODE="$folder/kiwi/node/kiwi-node"
+# The longest history: a suppression cannot match a stack that the sanitizer has forgotten.
+export TSAN_OPTIONS="log_path=$reports/node suppressions=$root/tests/races.supp second_deadlock_stack=1 history_size=7"
 # Without address randomization: GCC 12's sanitizer cannot start where a newer kernel uses more bits for it.
-KIWI_NODE="$folder/kiwi/node/kiwi-node" \
-  TSAN_OPTIONS="log_path=$reports/node suppressions=$root/tests/races.supp second_deadlock_stack=1 history_size=4" \
-  setarch -R "$python" "$root/tests/integration/all_threads_at_work.py" --rounds "$rounds" || passed=no
+run_test() { setarch -R "$python" "$root/tests/integration/$1" "${@:2}" || passed=no; }
+run_test all_threads_at_work.py --rounds "$rounds"
+run_test io_threads.py
+run_test long_reads.py
 if [ -n "$(ls -A "$reports")" ]; then
   grep -h '^SUMMARY' "$reports"/* | sort | uniq -c | sort -rn || true
   fail "ThreadSanitizer has reports in $reports"

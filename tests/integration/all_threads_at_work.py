@@ -1,19 +1,20 @@
 """Every thread of a node has work at the same time: lone commands and pipelines, short and long values, deadlines, walks
-over all keys, stale reads, INFO; write-backs, merges, purges and a scrub. Meanwhile a follower comes back by a snapshot,
-all keys are removed, and the leader is stopped and started. No command fails but by a refusal or with an unknown
-outcome, all nodes end with the same bytes, and each stops in order.
+over all keys, collections, scripts, stale reads, INFO; write-backs, merges, purges and a scrub. Meanwhile a follower comes
+back by a snapshot, the data is exported, all keys are removed, and the leader is stopped and started. No command fails but
+by a refusal or with an unknown outcome, all nodes end with the same bytes, and each stops in order.
 
 scripts/races.sh runs this under ThreadSanitizer, so its deadlines are long.
 
     --rounds N --seed N
 """
 import random
+import subprocess
 import threading
 
 from kiwi import resp
 from kiwi.check import eventually, expect, expect_equal, run
 from kiwi.client import REFUSALS, UNKNOWNS, ConnectionLost, TimedOut
-from kiwi.cluster import Cluster
+from kiwi.cluster import Cluster, kiwi_node
 
 KEYS = 20_000
 PATIENCE = 120.0
@@ -32,6 +33,16 @@ def any_command(rng):
         ("APPEND", key(rng), "more"), ("INCR", f"counter:{rng.randrange(10)}"), ("MSET", key(rng), "a", key(rng), "b")])
 
 
+def collection_command(rng):
+    fields = [part for _ in range(20) for part in (rng.randrange(2000), rng.randbytes(100))]
+    name = f"hash:{rng.randrange(5)}"
+    return rng.choice([("HSET", name, *fields), ("HSET", name, *fields), ("HGET", name, fields[0]), ("HGETALL", name)])
+
+
+def long_read(rng):
+    return ("KEYS", "*77") if rng.random() < 0.1 else ("EVAL_RO", "return redis.call('GET', KEYS[1])", 1, key(rng))
+
+
 # What each client sends next, in one piece.
 OF_THE_LEADER = {
     "lone commands": lambda rng: [any_command(rng)],
@@ -39,6 +50,8 @@ OF_THE_LEADER = {
     "long values": lambda rng: [("SET", key(rng), rng.randbytes(rng.choice([1024, 1024, 20_000]))) for _ in range(40)],
     "many reads": lambda rng: [("GET", key(rng)) for _ in range(rng.choice([10, 300]))],
     "walks": lambda rng: [("SCAN", 0, "COUNT", 200), ("DBSIZE",), ("RANDOMKEY",)],
+    "collections": lambda rng: [collection_command(rng) for _ in range(5)],
+    "long reads": lambda rng: [long_read(rng)],
 }
 OF_ANY_NODE = {
     "stale reads": lambda rng: [("READONLY",)] + [("GET", key(rng)) for _ in range(rng.choice([1, 50]))],
@@ -121,12 +134,20 @@ def snapshot_is_built(cluster):
     done_by_the_leader(cluster, "RAFT.SNAPSHOT")
 
 
+def data_is_exported(cluster):
+    def exported():
+        leader = cluster.wait_leader(PATIENCE)
+        command = [kiwi_node(), "export", "--address", f"127.0.0.1:{leader.redis_port}", "--rdb", leader.dir + ".rdb"]
+        return subprocess.run(command, capture_output=True, timeout=PATIENCE, check=False).returncode == 0
+    eventually(PATIENCE, "the export succeeds", exported)
+
+
 def all_keys_are_removed(cluster):
     done_by_the_leader(cluster, "FLUSHALL")
 
 
 def main(options):
-    steps = [follower_comes_back_by_a_snapshot, snapshot_is_built, all_keys_are_removed, leader_is_restarted]
+    steps = [follower_comes_back_by_a_snapshot, snapshot_is_built, data_is_exported, all_keys_are_removed, leader_is_restarted]
     with Cluster(3, extra=OPTIONS) as cluster:
         with Clients(cluster.nodes, options.seed) as clients:
             clients.go_on()
