@@ -228,9 +228,12 @@ def at_rest(run: Run) -> None:
 
 def io_seconds(server: Server) -> list[float]:
     """CPU time of the IO thread, and then of each one that --io-threads adds."""
-    tasks = sorted(Path(f"/proc/{server.process.pid}/task").iterdir())
-    return [int((task / "schedstat").read_text().split()[0]) / 1e9
-            for name in ("caf.multiplexer", "kiwi.io") for task in tasks if (task / "comm").read_text().strip() == name]
+    def named(name: str) -> list[float]:
+        return [int((task / "schedstat").read_text().split()[0]) / 1e9
+                for task in sorted(Path(f"/proc/{server.process.pid}/task").iterdir())
+                if (task / "comm").read_text().strip() == name]
+
+    return [sum(named("caf.multiplexer")), *named("kiwi.io")]
 
 
 def io_threads(run: Run) -> None:
@@ -244,7 +247,8 @@ def io_threads(run: Run) -> None:
         return rate
 
     with contextlib.ExitStack() as stack:
-        servers = [stack.enter_context(run.kiwi(f"{count} IO", kiwi_node(), 1, "--io-threads", count)) for count in "124"]
+        servers = [stack.enter_context(run.kiwi(f"{count} IO", kiwi_node(), 1, "--io-threads", count))
+                   for count in ("1", "2", "4")]
         load(servers, 100_000, 96, 1)
         row("GET with 200 connections, by --io-threads, ops/s", run.in_turns(servers, reads), reference="1 IO")
     for name, rounds in counted.items():
