@@ -54,6 +54,7 @@ void LogChecks::started(NodeId node, std::uint64_t life, const raft::Restored& f
   auto& store = stores_[node];
   auto& disk = ledger_.disk(node);
   const auto terms = terms_of(found);
+  const auto synced = disk.started ? disk.last() : found.last.index;
   if (disk.started && !disk.harmed) {
     if (store.instance && store.instance != instance)
       findings_.add(Check::bound_instance, name_of(node) + " was instance " + to_string(store.instance) +
@@ -80,7 +81,8 @@ void LogChecks::started(NodeId node, std::uint64_t life, const raft::Restored& f
                                             to_string(found.last) + " only; it had synced up to " +
                                             to_string(disk.last()));
   ledger_.reset_disk(node, found.vote, found.purged, terms);
-  disk.before_last = disk.last();
+  // What a start finds beyond the synced entries is durable only in the record into which it rewrites them.
+  disk.before_last = std::min(synced, disk.last());
   disk.started = true;
   instances_[node].insert(instance);
   const auto bound = disk.harmed ? std::map<NodeId, InstanceId>{} : store.bound;

@@ -335,6 +335,29 @@ TEST_F(LogChecksTest, a_failed_sync_is_forgotten_with_the_process) {
   EXPECT_EQ(s.broken(), 0) << s.what();
 }
 
+// --- 29: damage
+
+TEST_F(LogChecksTest, an_entry_that_only_a_start_made_durable_is_in_the_last_batch) {
+  const auto without = s.found(n2);
+  s.write(n3, {entry(1, 2)});
+  auto with = s.found(n3);
+  with.vote = without.vote;
+  s.give(n2, {entry(1, 2)});
+  s.restart(n2, with, InstanceId(2));
+  s.logs.harmed(n2, "flip");
+  s.restart(n2, without, InstanceId(2));
+  EXPECT_EQ(s.broken(), 0) << s.what();
+}
+
+TEST_F(LogChecksTest, an_entry_that_was_synced_before_a_start_is_cut_off) {
+  const auto without = s.found(n2);
+  s.write(n2, {entry(1, 2)});
+  s.restart(n2);
+  s.logs.harmed(n2, "flip");
+  s.restart(n2, without, InstanceId(2));
+  EXPECT_EQ(s.broken(), 29) << s.what();
+}
+
 // --- 32, 33: calls
 
 TEST_F(LogChecksTest, a_call_comes_twice) {
